@@ -10,16 +10,30 @@
 
   <modules>
     <module>standard</module>
-    <module>chunk-store</module>
-    <module>object-store</module>
     <module>mode-switch</module>
     <module>node-api</module>
+    <module>libs/common</module>
+    <module>libs/chunk-store</module>
+    <module>server/object-store</module>
+    <module>libs/transport</module>
+    <module>libs/storage-client</module>
+    <module>server/storage-service</module>
+    <module>server/site-grid</module>
+    <module>libs/method-api</module>
+    <module>libs/methods</module>
+    <module>libs/agent-formats</module>
     <module>media-agent</module>
     <module>replication</module>
-    <module>site-grid</module>
     <module>catalog-replica</module>
-    <module>cluster-node</module>
+    <module>libs/cluster-config</module>
+    <module>libs/web-kit</module>
+    <module>server/coordinator</module>
     <module>owner-portal</module>
+    <module>server/rest-api</module>
+    <module>server/sign-in</module>
+    <module>cli</module>
+    <module>server/console</module>
+    <module>cluster-node</module>
     <module>chaos-tests</module>
   </modules>
 
@@ -33,6 +47,7 @@
     <micronaut.version>4.10.17</micronaut.version>
     <!-- Annotation processors are not versioned by the BOM: this is the platform's own. -->
     <micronaut.core.version>4.10.26</micronaut.core.version>
+    <micronaut.openapi.version>6.20.0</micronaut.openapi.version>
     <jte.version>3.2.5</jte.version>
     <ratis.version>3.3.0</ratis.version>
     <ratis.thirdparty.version>1.1.0</ratis.thirdparty.version>
@@ -75,6 +90,10 @@
     <compiler.checks>-Werror</compiler.checks>
     <format.phase>none</format.phase>
     <surefire.extraArgs/>
+    <!-- The root of the checkout, which Maven knows by the folder .mvn. -->
+    <holdfast.sources>${maven.multiModuleProjectDirectory}</holdfast.sources>
+    <!-- Test sources of other modules whose fixtures a module's tests use. Test jars would break builds that skip tests. -->
+    <test.fixtures>${project.build.testSourceDirectory}</test.fixtures>
   </properties>
 
   <dependencyManagement>
@@ -116,16 +135,30 @@
         <scope>import</scope>
       </dependency>
       <dependency><groupId>io.holdfast</groupId><artifactId>standard</artifactId><version>${project.version}</version></dependency>
-      <dependency><groupId>io.holdfast</groupId><artifactId>chunk-store</artifactId><version>${project.version}</version></dependency>
-      <dependency><groupId>io.holdfast</groupId><artifactId>object-store</artifactId><version>${project.version}</version></dependency>
       <dependency><groupId>io.holdfast</groupId><artifactId>mode-switch</artifactId><version>${project.version}</version></dependency>
       <dependency><groupId>io.holdfast</groupId><artifactId>node-api</artifactId><version>${project.version}</version></dependency>
+      <dependency><groupId>io.holdfast</groupId><artifactId>common</artifactId><version>${project.version}</version></dependency>
+      <dependency><groupId>io.holdfast</groupId><artifactId>chunk-store</artifactId><version>${project.version}</version></dependency>
+      <dependency><groupId>io.holdfast</groupId><artifactId>object-store</artifactId><version>${project.version}</version></dependency>
+      <dependency><groupId>io.holdfast</groupId><artifactId>transport</artifactId><version>${project.version}</version></dependency>
+      <dependency><groupId>io.holdfast</groupId><artifactId>storage-client</artifactId><version>${project.version}</version></dependency>
+      <dependency><groupId>io.holdfast</groupId><artifactId>storage-service</artifactId><version>${project.version}</version></dependency>
+      <dependency><groupId>io.holdfast</groupId><artifactId>site-grid</artifactId><version>${project.version}</version></dependency>
+      <dependency><groupId>io.holdfast</groupId><artifactId>method-api</artifactId><version>${project.version}</version></dependency>
+      <dependency><groupId>io.holdfast</groupId><artifactId>methods</artifactId><version>${project.version}</version></dependency>
+      <dependency><groupId>io.holdfast</groupId><artifactId>agent-formats</artifactId><version>${project.version}</version></dependency>
       <dependency><groupId>io.holdfast</groupId><artifactId>media-agent</artifactId><version>${project.version}</version></dependency>
       <dependency><groupId>io.holdfast</groupId><artifactId>replication</artifactId><version>${project.version}</version></dependency>
-      <dependency><groupId>io.holdfast</groupId><artifactId>site-grid</artifactId><version>${project.version}</version></dependency>
       <dependency><groupId>io.holdfast</groupId><artifactId>catalog-replica</artifactId><version>${project.version}</version></dependency>
-      <dependency><groupId>io.holdfast</groupId><artifactId>cluster-node</artifactId><version>${project.version}</version></dependency>
+      <dependency><groupId>io.holdfast</groupId><artifactId>cluster-config</artifactId><version>${project.version}</version></dependency>
+      <dependency><groupId>io.holdfast</groupId><artifactId>web-kit</artifactId><version>${project.version}</version></dependency>
+      <dependency><groupId>io.holdfast</groupId><artifactId>coordinator</artifactId><version>${project.version}</version></dependency>
       <dependency><groupId>io.holdfast</groupId><artifactId>owner-portal</artifactId><version>${project.version}</version></dependency>
+      <dependency><groupId>io.holdfast</groupId><artifactId>rest-api</artifactId><version>${project.version}</version></dependency>
+      <dependency><groupId>io.holdfast</groupId><artifactId>sign-in</artifactId><version>${project.version}</version></dependency>
+      <dependency><groupId>io.holdfast</groupId><artifactId>cli</artifactId><version>${project.version}</version></dependency>
+      <dependency><groupId>io.holdfast</groupId><artifactId>console</artifactId><version>${project.version}</version></dependency>
+      <dependency><groupId>io.holdfast</groupId><artifactId>cluster-node</artifactId><version>${project.version}</version></dependency>
       <dependency><groupId>org.jspecify</groupId><artifactId>jspecify</artifactId><version>${jspecify.version}</version></dependency>
       <dependency><groupId>com.github.luben</groupId><artifactId>zstd-jni</artifactId><version>${zstd.version}</version></dependency>
       <dependency><groupId>org.bouncycastle</groupId><artifactId>bcprov-jdk18on</artifactId><version>${bouncycastle.version}</version></dependency>
@@ -157,15 +190,30 @@
       <dependency><groupId>org.slf4j</groupId><artifactId>slf4j-api</artifactId><version>${slf4j.version}</version></dependency>
       <dependency><groupId>ch.qos.logback</groupId><artifactId>logback-classic</artifactId><version>${logback.version}</version></dependency>
       <dependency><groupId>org.assertj</groupId><artifactId>assertj-core</artifactId><version>${assertj.version}</version></dependency>
-      <dependency><groupId>com.tngtech.archunit</groupId><artifactId>archunit-junit5</artifactId><version>${archunit.version}</version></dependency>
+      <dependency><groupId>com.tngtech.archunit</groupId><artifactId>archunit</artifactId><version>${archunit.version}</version></dependency>
+      <dependency><groupId>ch.qos.logback</groupId><artifactId>logback-core</artifactId><version>${logback.version}</version></dependency>
+      <dependency><groupId>com.github.docker-java</groupId><artifactId>docker-java-api</artifactId><version>3.7.1</version></dependency>
+      <dependency><groupId>com.google.errorprone</groupId><artifactId>error_prone_annotations</artifactId><version>2.50.0</version></dependency>
+      <dependency><groupId>com.google.guava</groupId><artifactId>guava</artifactId><version>33.4.8-jre</version></dependency>
+      <dependency><groupId>gg.jte</groupId><artifactId>jte</artifactId><version>${jte.version}</version></dependency>
+      <dependency><groupId>gg.jte</groupId><artifactId>jte-runtime</artifactId><version>${jte.version}</version></dependency>
+      <dependency><groupId>io.swagger.core.v3</groupId><artifactId>swagger-annotations</artifactId><version>2.2.43</version></dependency>
+      <dependency><groupId>jakarta.inject</groupId><artifactId>jakarta.inject-api</artifactId><version>2.0.1</version></dependency>
+      <dependency><groupId>jakarta.mail</groupId><artifactId>jakarta.mail-api</artifactId><version>2.1.5</version></dependency>
+      <dependency><groupId>javax.cache</groupId><artifactId>cache-api</artifactId><version>1.1.1</version></dependency>
+      <dependency><groupId>org.apache.ratis</groupId><artifactId>ratis-common</artifactId><version>${ratis.version}</version></dependency>
+      <dependency><groupId>org.apache.ratis</groupId><artifactId>ratis-proto</artifactId><version>${ratis.version}</version></dependency>
+      <dependency><groupId>org.apache.ratis</groupId><artifactId>ratis-server-api</artifactId><version>${ratis.version}</version></dependency>
+      <dependency><groupId>org.slf4j</groupId><artifactId>slf4j-simple</artifactId><version>${slf4j.version}</version></dependency>
     </dependencies>
   </dependencyManagement>
 
   <dependencies>
     <dependency><groupId>org.jspecify</groupId><artifactId>jspecify</artifactId></dependency>
-    <dependency><groupId>org.junit.jupiter</groupId><artifactId>junit-jupiter</artifactId><scope>test</scope></dependency>
+    <dependency><groupId>org.junit.jupiter</groupId><artifactId>junit-jupiter-api</artifactId><scope>test</scope></dependency>
+    <dependency><groupId>org.junit.jupiter</groupId><artifactId>junit-jupiter-params</artifactId><scope>test</scope></dependency>
+    <dependency><groupId>org.junit.jupiter</groupId><artifactId>junit-jupiter-engine</artifactId><scope>test</scope></dependency>
     <dependency><groupId>org.assertj</groupId><artifactId>assertj-core</artifactId><scope>test</scope></dependency>
-    <dependency><groupId>com.tngtech.archunit</groupId><artifactId>archunit-junit5</artifactId><scope>test</scope></dependency>
   </dependencies>
 
   <build>
@@ -223,7 +271,7 @@
                   <arg>${compiler.lint}</arg>
                   <!-- Shared fakes and contract tests are compiled from their sources. -->
                   <arg>-sourcepath</arg>
-                  <arg>${project.basedir}/../chunk-store/src/test/java</arg>
+                  <arg>${test.fixtures}</arg>
                   <arg>-implicit:class</arg>
                 </compilerArgs>
               </configuration>
@@ -236,6 +284,7 @@
           <version>3.6.1</version>
           <configuration>
             <argLine>-Xmx1g --enable-native-access=ALL-UNNAMED --sun-misc-unsafe-memory-access=allow -XX:+EnableDynamicAgentLoading ${surefire.extraArgs}</argLine>
+            <systemPropertyVariables><holdfast.sources>${holdfast.sources}</holdfast.sources></systemPropertyVariables>
             <trimStackTrace>false</trimStackTrace>
             <redirectTestOutputToFile>true</redirectTestOutputToFile>
             <properties>
@@ -258,6 +307,7 @@
           <version>3.6.1</version>
           <configuration>
             <argLine>-Xmx1g --enable-native-access=ALL-UNNAMED --sun-misc-unsafe-memory-access=allow ${surefire.extraArgs}</argLine>
+            <systemPropertyVariables><holdfast.sources>${holdfast.sources}</holdfast.sources></systemPropertyVariables>
             <trimStackTrace>false</trimStackTrace>
             <redirectTestOutputToFile>true</redirectTestOutputToFile>
             <properties>
@@ -299,6 +349,7 @@
           <version>0.6.1</version>
           <configuration>
             <protocArtifact>com.google.protobuf:protoc:${protobuf.version}:exe:${os.detected.classifier}</protocArtifact>
+            <checkStaleness>true</checkStaleness>
             <pluginId>grpc-java</pluginId>
             <pluginArtifact>io.grpc:protoc-gen-grpc-java:${grpc.generator.version}:exe:${os.detected.classifier}</pluginArtifact>
             <pluginParameter>@generated=omit</pluginParameter>
@@ -316,6 +367,25 @@
     <plugins>
       <plugin><groupId>org.apache.maven.plugins</groupId><artifactId>maven-toolchains-plugin</artifactId></plugin>
       <plugin><groupId>org.apache.maven.plugins</groupId><artifactId>maven-failsafe-plugin</artifactId></plugin>
+      <plugin>
+        <groupId>org.apache.maven.plugins</groupId>
+        <artifactId>maven-dependency-plugin</artifactId>
+        <executions>
+          <execution>
+            <!-- Fails 'verify' when a module uses a library that its POM does not declare. -->
+            <id>declared</id>
+            <goals><goal>analyze-only</goal></goals>
+            <configuration>
+              <failOnWarning>true</failOnWarning>
+              <!-- Bytecode does not show what is loaded by name: drivers, services, beans. -->
+              <ignoredUnusedDeclaredDependencies>*</ignoredUnusedDeclaredDependencies>
+              <ignoreAllNonTestScoped>true</ignoreAllNonTestScoped>
+              <!-- Holds unrelocated copies of annotations, which the analysis mistakes for a use. -->
+              <ignoredUsedUndeclaredDependencies>org.apache.ratis:ratis-thirdparty-misc</ignoredUsedUndeclaredDependencies>
+            </configuration>
+          </execution>
+        </executions>
+      </plugin>
     </plugins>
   </build>
 

@@ -10,14 +10,39 @@
   <description>Drives a whole cluster from outside: drills, workloads, faults, checkers</description>
 
   <dependencies>
-    <dependency><groupId>io.holdfast</groupId><artifactId>standard</artifactId></dependency>
+    <dependency><groupId>io.holdfast</groupId><artifactId>agent-formats</artifactId></dependency>
+    <dependency><groupId>io.holdfast</groupId><artifactId>catalog-replica</artifactId></dependency>
     <dependency><groupId>io.holdfast</groupId><artifactId>chunk-store</artifactId></dependency>
-    <dependency><groupId>io.holdfast</groupId><artifactId>cluster-node</artifactId></dependency>
+    <dependency><groupId>io.holdfast</groupId><artifactId>cli</artifactId></dependency>
+    <dependency><groupId>io.holdfast</groupId><artifactId>cluster-config</artifactId></dependency>
+    <dependency><groupId>io.holdfast</groupId><artifactId>console</artifactId></dependency>
+    <dependency><groupId>io.holdfast</groupId><artifactId>coordinator</artifactId></dependency>
+    <dependency><groupId>io.holdfast</groupId><artifactId>media-agent</artifactId></dependency>
+    <dependency><groupId>io.holdfast</groupId><artifactId>mode-switch</artifactId></dependency>
+    <dependency><groupId>io.holdfast</groupId><artifactId>node-api</artifactId></dependency>
+    <dependency><groupId>io.holdfast</groupId><artifactId>replication</artifactId></dependency>
+    <dependency><groupId>io.holdfast</groupId><artifactId>standard</artifactId></dependency>
+    <dependency><groupId>io.holdfast</groupId><artifactId>storage-client</artifactId></dependency>
+    <dependency><groupId>io.holdfast</groupId><artifactId>transport</artifactId></dependency>
+    <dependency><groupId>io.holdfast</groupId><artifactId>web-kit</artifactId></dependency>
+    <dependency><groupId>com.fasterxml.jackson.core</groupId><artifactId>jackson-annotations</artifactId></dependency>
+    <dependency><groupId>com.fasterxml.jackson.core</groupId><artifactId>jackson-core</artifactId></dependency>
+    <dependency><groupId>com.fasterxml.jackson.core</groupId><artifactId>jackson-databind</artifactId></dependency>
+    <dependency><groupId>com.google.guava</groupId><artifactId>guava</artifactId></dependency>
+    <dependency><groupId>com.nimbusds</groupId><artifactId>nimbus-jose-jwt</artifactId></dependency>
+    <dependency><groupId>info.picocli</groupId><artifactId>picocli</artifactId></dependency>
+    <dependency><groupId>io.grpc</groupId><artifactId>grpc-api</artifactId></dependency>
+    <dependency><groupId>io.micronaut</groupId><artifactId>micronaut-http</artifactId></dependency>
+    <dependency><groupId>io.holdfast</groupId><artifactId>cluster-node</artifactId><scope>runtime</scope></dependency>
     <dependency><groupId>io.holdfast</groupId><artifactId>owner-portal</artifactId><scope>test</scope></dependency>
     <dependency><groupId>io.holdfast</groupId><artifactId>site-grid</artifactId><scope>test</scope>
       <exclusions><exclusion><groupId>org.apache.ignite</groupId><artifactId>*</artifactId></exclusion></exclusions></dependency>
-    <dependency><groupId>info.picocli</groupId><artifactId>picocli</artifactId></dependency>
-    <dependency><groupId>com.fasterxml.jackson.core</groupId><artifactId>jackson-databind</artifactId></dependency>
+    <dependency>
+      <!-- For the axe.min.js in it. -->
+      <groupId>com.deque.html.axe-core</groupId><artifactId>playwright</artifactId><version>4.10.2</version><scope>test</scope>
+      <exclusions><exclusion><groupId>*</groupId><artifactId>*</artifactId></exclusion></exclusions>
+    </dependency>
+    <dependency><groupId>com.github.docker-java</groupId><artifactId>docker-java-api</artifactId><scope>test</scope></dependency>
     <dependency><groupId>com.github.siom79.japicmp</groupId><artifactId>japicmp</artifactId><version>0.27.0</version><scope>test</scope>
       <!-- Guava stays the one that the servers run with; XML reports are not used. -->
       <exclusions>
@@ -25,14 +50,11 @@
         <exclusion><groupId>jakarta.xml.bind</groupId><artifactId>*</artifactId></exclusion>
         <exclusion><groupId>org.glassfish.jaxb</groupId><artifactId>*</artifactId></exclusion>
       </exclusions></dependency>
+    <dependency><groupId>com.google.errorprone</groupId><artifactId>error_prone_annotations</artifactId><scope>test</scope></dependency>
+    <dependency><groupId>com.microsoft.playwright</groupId><artifactId>playwright</artifactId><version>1.62.0</version><scope>test</scope></dependency>
+    <dependency><groupId>com.tngtech.archunit</groupId><artifactId>archunit</artifactId><scope>test</scope></dependency>
     <!-- Newer than the Micronaut platform's, which brings JUnit 4. -->
     <dependency><groupId>org.testcontainers</groupId><artifactId>testcontainers</artifactId><version>2.0.5</version><scope>test</scope></dependency>
-    <dependency><groupId>com.microsoft.playwright</groupId><artifactId>playwright</artifactId><version>1.62.0</version><scope>test</scope></dependency>
-    <dependency>
-      <!-- For the axe.min.js in it. -->
-      <groupId>com.deque.html.axe-core</groupId><artifactId>playwright</artifactId><version>4.10.2</version><scope>test</scope>
-      <exclusions><exclusion><groupId>*</groupId><artifactId>*</artifactId></exclusion></exclusions>
-    </dependency>
   </dependencies>
 
   <build>

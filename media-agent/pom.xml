@@ -7,36 +7,33 @@
     <version>0.1.0-SNAPSHOT</version>
   </parent>
   <artifactId>media-agent</artifactId>
-  <description>The agent program, its methods and its wire protocol</description>
+  <description>The agent program: runs jobs, installs pushed methods, searches file names</description>
+
+  <properties>
+    <test.fixtures>${holdfast.sources}/libs/chunk-store/src/test/java:${holdfast.sources}/libs/transport/src/test/java:${holdfast.sources}/server/storage-service/src/test/java:${holdfast.sources}/libs/methods/src/test/java</test.fixtures>
+  </properties>
 
   <dependencies>
-    <dependency><groupId>io.holdfast</groupId><artifactId>standard</artifactId></dependency>
+    <dependency><groupId>io.holdfast</groupId><artifactId>agent-formats</artifactId></dependency>
     <dependency><groupId>io.holdfast</groupId><artifactId>chunk-store</artifactId></dependency>
+    <dependency><groupId>io.holdfast</groupId><artifactId>common</artifactId></dependency>
+    <dependency><groupId>io.holdfast</groupId><artifactId>method-api</artifactId></dependency>
+    <dependency><groupId>io.holdfast</groupId><artifactId>methods</artifactId></dependency>
+    <dependency><groupId>io.holdfast</groupId><artifactId>standard</artifactId></dependency>
+    <dependency><groupId>io.holdfast</groupId><artifactId>storage-client</artifactId></dependency>
+    <dependency><groupId>io.holdfast</groupId><artifactId>transport</artifactId></dependency>
+    <dependency><groupId>com.google.guava</groupId><artifactId>guava</artifactId></dependency>
     <dependency><groupId>com.google.protobuf</groupId><artifactId>protobuf-java</artifactId></dependency>
-    <dependency><groupId>io.grpc</groupId><artifactId>grpc-netty-shaded</artifactId></dependency>
-    <dependency><groupId>io.grpc</groupId><artifactId>grpc-protobuf</artifactId></dependency>
+    <dependency><groupId>io.grpc</groupId><artifactId>grpc-api</artifactId></dependency>
     <dependency><groupId>io.grpc</groupId><artifactId>grpc-stub</artifactId></dependency>
     <dependency><groupId>org.slf4j</groupId><artifactId>slf4j-api</artifactId></dependency>
-    <!-- Only whoever issues certificates needs it: agents read theirs with the JDK alone. -->
-    <dependency><groupId>org.bouncycastle</groupId><artifactId>bcpkix-jdk18on</artifactId><optional>true</optional></dependency>
     <!-- Logging of the agent's own jar; other programs bring theirs. -->
     <dependency><groupId>org.slf4j</groupId><artifactId>slf4j-simple</artifactId><version>${slf4j.version}</version><scope>runtime</scope><optional>true</optional></dependency>
-    <dependency><groupId>com.bucket4j</groupId><artifactId>bucket4j_jdk17-core</artifactId></dependency>
+    <dependency><groupId>io.holdfast</groupId><artifactId>storage-service</artifactId><scope>test</scope></dependency>
   </dependencies>
+
   <build>
     <plugins>
-      <plugin>
-        <groupId>org.xolstice.maven.plugins</groupId>
-        <artifactId>protobuf-maven-plugin</artifactId>
-        <executions>
-          <execution>
-            <goals>
-              <goal>compile</goal>
-              <goal>compile-custom</goal>
-            </goals>
-          </execution>
-        </executions>
-      </plugin>
       <plugin>
         <!-- target/holdfast-agent.jar: the agent alone, for Linux on x86-64 and arm64. -->
         <groupId>org.apache.maven.plugins</groupId>
@@ -50,7 +47,9 @@
               <createDependencyReducedPom>false</createDependencyReducedPom>
               <artifactSet>
                 <excludes>
+                  <!-- An agent issues no certificates and reads no YAML. -->
                   <exclude>org.bouncycastle:*</exclude>
+                  <exclude>org.yaml:*</exclude>
                   <exclude>com.google.errorprone:*</exclude>
                   <exclude>com.google.code.findbugs:*</exclude>
                   <exclude>com.google.j2objc:*</exclude>
@@ -59,6 +58,15 @@
                 </excludes>
               </artifactSet>
               <filters>
+                <filter>
+                  <!-- Only a storage keeps packs; LayeringTest holds that. -->
+                  <artifact>io.holdfast:chunk-store</artifact>
+                  <excludes>
+                    <exclude>io/holdfast/chunk/bucket/**</exclude>
+                    <exclude>io/holdfast/chunk/folder/**</exclude>
+                    <exclude>io/holdfast/chunk/gc/**</exclude>
+                  </excludes>
+                </filter>
                 <filter>
                   <artifact>com.github.luben:zstd-jni</artifact>
                   <excludes>

@@ -12,5 +12,4 @@
   <dependencies>
     <dependency><groupId>io.holdfast</groupId><artifactId>standard</artifactId></dependency>
   </dependencies>
-
 </project>

@@ -10,17 +10,37 @@
   <description>The data owners' portal: a web server that asks the cluster as whoever is signed in, and keeps statistics</description>
 
   <dependencies>
+    <dependency><groupId>io.holdfast</groupId><artifactId>common</artifactId></dependency>
     <dependency><groupId>io.holdfast</groupId><artifactId>node-api</artifactId></dependency>
-    <!-- For the page kit that LayeringTest names, and for its libraries: the portal brings none that a node lacks. -->
-    <dependency><groupId>io.holdfast</groupId><artifactId>cluster-node</artifactId></dependency>
+    <dependency><groupId>io.holdfast</groupId><artifactId>standard</artifactId></dependency>
+    <dependency><groupId>io.holdfast</groupId><artifactId>transport</artifactId></dependency>
+    <dependency><groupId>io.holdfast</groupId><artifactId>web-kit</artifactId></dependency>
+    <dependency><groupId>com.google.guava</groupId><artifactId>guava</artifactId></dependency>
+    <dependency><groupId>gg.jte</groupId><artifactId>jte-runtime</artifactId></dependency>
+    <dependency><groupId>io.micronaut</groupId><artifactId>micronaut-aop</artifactId></dependency>
+    <dependency><groupId>io.micronaut</groupId><artifactId>micronaut-context</artifactId></dependency>
+    <dependency><groupId>io.micronaut</groupId><artifactId>micronaut-core</artifactId></dependency>
+    <dependency><groupId>io.micronaut</groupId><artifactId>micronaut-http</artifactId></dependency>
+    <dependency><groupId>io.micronaut</groupId><artifactId>micronaut-http-server-netty</artifactId></dependency>
+    <dependency><groupId>io.micronaut</groupId><artifactId>micronaut-inject</artifactId></dependency>
+    <dependency><groupId>io.micronaut.data</groupId><artifactId>micronaut-data-connection-jdbc</artifactId></dependency>
     <dependency><groupId>io.micronaut.data</groupId><artifactId>micronaut-data-jdbc</artifactId></dependency>
+    <dependency><groupId>io.micronaut.data</groupId><artifactId>micronaut-data-model</artifactId></dependency>
+    <dependency><groupId>io.micronaut.data</groupId><artifactId>micronaut-data-tx</artifactId></dependency>
+    <dependency><groupId>io.nayuki</groupId><artifactId>qrcodegen</artifactId></dependency>
+    <dependency><groupId>jakarta.inject</groupId><artifactId>jakarta.inject-api</artifactId></dependency>
     <dependency><groupId>org.flywaydb</groupId><artifactId>flyway-core</artifactId></dependency>
+    <dependency><groupId>org.slf4j</groupId><artifactId>slf4j-api</artifactId></dependency>
+    <dependency><groupId>io.micronaut.sql</groupId><artifactId>micronaut-jdbc-hikari</artifactId><scope>runtime</scope></dependency>
+    <dependency><groupId>org.flywaydb</groupId><artifactId>flyway-mysql</artifactId><scope>runtime</scope></dependency>
+    <dependency><groupId>org.mariadb.jdbc</groupId><artifactId>mariadb-java-client</artifactId><scope>runtime</scope></dependency>
+    <dependency><groupId>org.xerial</groupId><artifactId>sqlite-jdbc</artifactId><scope>runtime</scope></dependency>
   </dependencies>
 
   <build>
     <plugins>
       <plugin>
-        <!-- Templates are compiled from one folder: the portal's own, and those of the console that know no page of it. -->
+        <!-- jte compiles one folder: this module's templates and the web kit's are copied into it. -->
         <groupId>org.apache.maven.plugins</groupId>
         <artifactId>maven-resources-plugin</artifactId>
         <executions>
@@ -32,22 +52,7 @@
               <outputDirectory>${project.build.directory}/jte</outputDirectory>
               <resources>
                 <resource><directory>src/main/jte</directory></resource>
-                <resource>
-                  <directory>../cluster-node/src/main/jte</directory>
-                  <includes>
-                    <include>backups/progress.jte</include>
-                    <include>backups/strip.jte</include>
-                    <include>kit/badge.jte</include>
-                    <include>kit/csrf.jte</include>
-                    <include>kit/i.jte</include>
-                    <include>kit/icons.jte</include>
-                    <include>kit/tone.jte</include>
-                    <include>people/choose.jte</include>
-                    <include>people/scan.jte</include>
-                    <include>people/secrets.jte</include>
-                    <include>people/wrong.jte</include>
-                  </includes>
-                </resource>
+                <resource><directory>${holdfast.sources}/libs/web-kit/src/main/jte</directory></resource>
               </resources>
             </configuration>
           </execution>
@@ -78,5 +83,4 @@
       </plugin>
     </plugins>
   </build>
-
 </project>

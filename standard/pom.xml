@@ -8,9 +8,4 @@
   </parent>
   <artifactId>standard</artifactId>
   <description>The open standard as pure values: identifiers, MBR, resources, catalog records, epochs</description>
-
-  <dependencies>
-
-  </dependencies>
-
 </project>

@@ -34,7 +34,7 @@ make_packages() {
     if [[ -z ${HOLDFAST_PACKAGES:-} ]]; then
         "$root/holdfast" --version >/dev/null # builds what is missing
         if [[ ! -f $packages/SHA256SUMS || ! -f $packages/holdfast/lib/server.aot ||
-            -n $(find "$root"/*/src/main "$root/ops" -newer "$packages/SHA256SUMS" -print -quit) ]]; then
+            -n $(find "$root"/{,libs/,server/}*/src/main "$root/ops" -newer "$packages/SHA256SUMS" -print -quit) ]]; then
             # shellcheck disable=SC2016 # of the inner shell
             unshare --net sh -c 'ip link set lo up && exec "$0"' "$root/ops/package"
         fi

@@ -1,5 +1,4 @@
 @import io.holdfast.node.api.*
-@import io.holdfast.node.console.*
 @import io.holdfast.portal.*
 @param Stay stay
 @param SignInPages.Form model
@@ -8,7 +7,7 @@
     <div><h1>You are ${stay.self().name()}</h1><p>What you do here is signed with a key of your own, and stands in the audit log.</p></div>
     <form class="row" method="post" action="/logout">@template.kit.csrf(stay)<button class="btn">Sign out</button></form>
   </div>
-  @template.people.wrong(model.error())
-  @if(stay.self().way().hasPassword())@template.people.secrets(stay, stay.self().name(), stay.self().way(), stay.self().spares())
+  @template.accounts.wrong(model.error())
+  @if(stay.self().way().hasPassword())@template.accounts.secrets(stay, stay.self().name(), stay.self().way(), stay.self().spares())
   @else<p>You sign in at your company's provider, and have no password here.</p>@endif
 `)

@@ -1,7 +1,7 @@
 @import io.holdfast.node.api.*
-@import io.holdfast.node.console.*
+@import io.holdfast.web.page.Words
 @import io.holdfast.portal.*
-@import io.holdfast.node.console.backups.*
+@import io.holdfast.web.model.JobWords
 @param Stay stay
 @param DataPages.Backup model
 !{var job = model.job(); var row = model.row(); boolean runs = JobWords.runs(row);}

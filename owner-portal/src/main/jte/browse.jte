@@ -1,7 +1,6 @@
 @import io.holdfast.node.api.*
-@import io.holdfast.node.console.*
 @import io.holdfast.portal.*
-@import io.holdfast.node.console.restore.*
+@import io.holdfast.web.model.Selection
 @param Stay stay
 @param RestorePages.Choice model
 !{var system = model.system(); var at = "/systems/" + system.id() + "/restore"; var root = model.point().root();}

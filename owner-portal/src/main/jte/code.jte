@@ -1,5 +1,4 @@
 @import io.holdfast.node.api.*
-@import io.holdfast.node.console.*
 @import io.holdfast.portal.*
 @param Stay stay
 @param SignInPages.Form model

@@ -1,7 +1,7 @@
 @import io.holdfast.node.api.*
-@import io.holdfast.node.console.*
+@import io.holdfast.web.page.Words
 @import io.holdfast.portal.*
-@import io.holdfast.node.console.backups.*
+@import io.holdfast.web.model.JobWords
 @param Stay stay
 @param MyData model
 @template.page(stay = stay, title = "My data", at = "data", live = model.jobs().values().stream().anyMatch(JobWords::runs) ? "2" : "8", content = @`

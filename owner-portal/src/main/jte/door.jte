@@ -1,5 +1,4 @@
 @import io.holdfast.node.api.*
-@import io.holdfast.node.console.*
 @import io.holdfast.portal.*
 @param Stay stay
 @param String title
@@ -11,7 +10,7 @@
     <div class="brand">@template.kit.i("logo") <span>${stay.brand()}</span></div>
     <form class="stack" method="post" action="${action}">
       <h1>${title}</h1>
-      @template.people.wrong(error)
+      @template.accounts.wrong(error)
       <input type="hidden" name="back" value="${stay.field("back")}">
       ${content}
     </form>

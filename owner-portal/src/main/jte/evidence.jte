@@ -1,7 +1,7 @@
 @import io.holdfast.node.api.*
-@import io.holdfast.node.console.*
+@import io.holdfast.web.page.Words
 @import io.holdfast.portal.*
-@import io.holdfast.node.console.backups.*
+@import io.holdfast.web.model.Strip
 @param Stay stay
 @param EvidencePages.Evidence model
 !{var system = model.system(); var standing = stay.standing(system); var verdict = system.verdict(); var at = "/systems/" + system.id();}

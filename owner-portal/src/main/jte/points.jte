@@ -1,6 +1,5 @@
-@import io.holdfast.node.console.restore.BackupChoices
+@import io.holdfast.web.model.BackupChoices
 @import io.holdfast.node.api.*
-@import io.holdfast.node.console.*
 @import io.holdfast.portal.*
 @param Stay stay
 @param RestorePages.Choice choice

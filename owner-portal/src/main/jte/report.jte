@@ -1,5 +1,6 @@
 @import io.holdfast.node.api.*
-@import io.holdfast.node.console.*
+@import io.holdfast.web.page.Links
+@import io.holdfast.web.page.Words
 @import io.holdfast.portal.*
 @param Stay stay
 @param Report model

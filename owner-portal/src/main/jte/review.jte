@@ -1,7 +1,7 @@
 @import io.holdfast.node.api.*
-@import io.holdfast.node.console.*
+@import io.holdfast.web.page.Words
 @import io.holdfast.portal.*
-@import io.holdfast.node.console.restore.*
+@import io.holdfast.web.model.JobStep
 @param Stay stay
 @param RestorePages.Restore model
 !{var step = model.step(); var job = step.job(); var chosen = step.plan().selection(); var counted = step.counted().orElse(null);}

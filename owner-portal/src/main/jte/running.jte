@@ -1,7 +1,6 @@
 @import io.holdfast.node.api.*
-@import io.holdfast.node.console.*
 @import io.holdfast.portal.*
-@import io.holdfast.node.console.backups.*
+@import io.holdfast.web.model.JobWords
 @param Stay stay
 @param JobSearchApi.Row job
 <div class="stack">

@@ -1,5 +1,5 @@
 @import io.holdfast.node.api.*
-@import io.holdfast.node.console.*
+@import io.holdfast.web.page.Words
 @import io.holdfast.portal.*
 @param Stay stay
 @param TalkPages.Form model

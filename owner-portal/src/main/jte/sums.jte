@@ -1,5 +1,5 @@
 @import io.holdfast.node.api.Sizes
-@import io.holdfast.node.console.Words
+@import io.holdfast.web.page.Words
 @import io.holdfast.portal.Report
 @param io.holdfast.portal.ledger.Sum sum
 <td class="num p2">${Words.count(sum.rated().due())}</td><td class="num">${sum.rated().percent()}</td><td class="num p2">${Sizes.of(sum.storedBytes())}</td>

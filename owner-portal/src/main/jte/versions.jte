@@ -1,7 +1,7 @@
 @import io.holdfast.node.api.*
-@import io.holdfast.node.console.*
+@import io.holdfast.web.page.Words
 @import io.holdfast.portal.*
-@import io.holdfast.node.console.restore.Selection
+@import io.holdfast.web.model.Selection
 @param Stay stay
 @param RestorePages.Versions model
 !{var system = model.system(); var at = "/systems/" + system.id() + "/restore"; var found = model.found(); boolean indexing = !found.gapsOf(FoundView.Cause.INDEXING).isEmpty();}

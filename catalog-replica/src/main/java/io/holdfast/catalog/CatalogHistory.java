@@ -1,12 +1,12 @@
 package io.holdfast.catalog;
 
-import io.holdfast.agent.wire.RemoteException;
 import io.holdfast.catalog.proto.v1.ClientPieces;
 import io.holdfast.catalog.proto.v1.HistoryRun;
 import io.holdfast.catalog.proto.v1.HistorySum;
 import io.holdfast.catalog.proto.v1.ReadHistoryReply;
 import io.holdfast.catalog.proto.v1.ReadHistoryRequest;
 import io.holdfast.catalog.proto.v1.StoreFill;
+import io.holdfast.transport.wire.RemoteException;
 import java.util.List;
 import java.util.Map;
 

@@ -3,9 +3,9 @@ package io.holdfast.chaos;
 import static com.tngtech.archunit.base.DescribedPredicate.not;
 import static com.tngtech.archunit.core.domain.JavaClass.Predicates.resideInAPackage;
 import static com.tngtech.archunit.core.domain.JavaClass.Predicates.resideInAnyPackage;
-import static com.tngtech.archunit.core.domain.properties.HasName.Predicates.nameMatching;
 import static com.tngtech.archunit.lang.syntax.ArchRuleDefinition.classes;
 import static com.tngtech.archunit.lang.syntax.ArchRuleDefinition.noClasses;
+import static com.tngtech.archunit.library.dependencies.SlicesRuleDefinition.slices;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.tngtech.archunit.base.DescribedPredicate;
@@ -22,52 +22,27 @@ import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
+import java.util.HashSet;
 import java.util.List;
-import java.util.Map;
 import java.util.Set;
 import java.util.regex.Pattern;
-import java.util.stream.Stream;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** The floors of ARCHITECTURE.md, as far as the POMs do not say them. */
+/** Which modules, packages and libraries may depend on which. Maven itself refuses cycles between modules. */
 class LayeringTest {
-    /** What each module may use of the others: only what is below it, never beside or above. */
-    private static final Map<String, Set<String>> FLOORS =
-            Map.of(
-                    "standard",
-                    Set.of(),
-                    "chunk",
-                    Set.of("standard"),
-                    "objectstore",
-                    Set.of("standard", "chunk"),
-                    "modeswitch",
-                    Set.of("standard"),
-                    "agent",
-                    Set.of("standard", "chunk"),
-                    "replication",
-                    Set.of("standard", "chunk", "modeswitch", "agent"),
-                    "catalog",
-                    Set.of("standard", "chunk", "modeswitch", "agent"),
-                    "grid",
-                    Set.of("standard", "agent"),
-                    "node",
-                    Set.of("standard", "chunk", "modeswitch", "agent", "replication", "catalog"),
-                    "portal",
-                    Set.of("standard", "agent", "node"));
-
-    /** The rooms of the server, in order: each uses only those before it. */
-    private static final List<String> ROOMS =
+    /** The packages of the server, in order: each uses only those before it. */
+    private static final List<String> SERVER_PACKAGES =
             List.of(
-                    "record",
+                    "state",
                     "jobs",
                     "methods",
                     "view",
                     "site",
                     "stores",
-                    "lifetime",
+                    "retention",
                     "history",
                     "rehearsal",
                     "alerts",
@@ -77,39 +52,15 @@ class LayeringTest {
                     "access",
                     "server");
 
-    /** All that the portal may use of the node's program and of the agent's: pure models and parts of pages, TLS, its configuration. */
-    private static final Set<String> PORTALS_KIT =
-            Set.of(
-                    "agent.Listening",
-                    "agent.tls.PeerIdentity",
-                    "agent.tls.TlsMaterial",
-                    "node.cli.PortalRunner",
-                    "node.config.PortalConfig",
-                    "node.console.Assets",
-                    "node.console.AuthFilter",
-                    "node.console.ConsoleCertificate",
-                    "node.console.ConsoleServer",
-                    "node.console.Exchange",
-                    "node.console.Links",
-                    "node.console.Open",
-                    "node.console.Pages",
-                    "node.console.Problems",
-                    "node.console.Sites",
-                    "node.console.Words",
-                    "node.console.backups.ClientPage",
-                    "node.console.backups.JobWords",
-                    "node.console.backups.Strip",
-                    "node.console.people.AccountPages",
-                    "node.console.people.Visitors",
-                    "node.console.restore.BrowseStep",
-                    "node.console.restore.FindStep",
-                    "node.console.restore.JobStep",
-                    "node.console.restore.RestorePlan",
-                    "node.console.restore.Selection",
-                    "node.people.Denied",
-                    "node.rest.Browsers",
-                    "node.rest.TlsIdentity",
-                    "node.rest.Turns");
+    /** The packages in the agent's jar. */
+    private static final String[] AGENT = {
+        in("standard"),
+        in("common"),
+        "io.holdfast.chunk",
+        in("transport"),
+        in("storage.client"),
+        in("agent")
+    };
 
     /** What a pure value or decision must not name: the world is at the edges. */
     private static final Set<String> WORLD =
@@ -150,51 +101,79 @@ class LayeringTest {
     }
 
     @Test
-    void theRulesSeeEveryModule() {
-        for (String module : FLOORS.keySet()) {
-            assertThat(product.stream().filter(resideInAPackage(in(module))))
-                    .as("classes of %s; a rule about none of them would always hold", module)
-                    .isNotEmpty();
+    void theRulesSeeEveryModule() throws IOException {
+        assertThat(classNames())
+                .as("a rule about no classes always holds")
+                .allMatch(product::contain);
+    }
+
+    @Test
+    void packagesHaveNoCycles() {
+        slices().matching("io.holdfast.(**)").should().beFreeOfCycles().check(product);
+    }
+
+    @Test
+    void noSimpleNameIsUsedTwice() throws IOException {
+        assertThat(classNames())
+                .map(name -> name.substring(name.lastIndexOf('.')))
+                .doesNotHaveDuplicates();
+    }
+
+    @Test
+    void noModuleIsMuchLongerThanThirtyThousandLines() throws IOException {
+        for (MavenModule module : MavenModule.all()) {
+            long lines = 0;
+            for (Path source : module.sources()) {
+                lines += Files.readAllLines(source).size();
+            }
+            assertThat(lines).as("main code of %s", module.name()).isLessThan(31_000);
         }
+    }
+
+    @Test
+    void theCommandDependsOnNeitherRatisNorMicronaut() throws IOException {
+        assertThat(MavenModule.named("cli").runtimeDependencies())
+                .contains("picocli", "grpc-api")
+                .noneMatch(name -> name.matches("(ratis|micronaut|ignite).*|storage-service"));
+    }
+
+    @Test
+    void theAgentCarriesNoStorageServer() throws IOException {
+        assertThat(MavenModule.named("media-agent").runtimeModules())
+                .containsOnly(
+                        "standard",
+                        "common",
+                        "chunk-store",
+                        "transport",
+                        "storage-client",
+                        "method-api",
+                        "methods",
+                        "agent-formats");
+        noClasses()
+                .that()
+                .resideInAnyPackage(AGENT)
+                .should()
+                .dependOnClassesThat(
+                        resideInAnyPackage(in("chunk.folder"), in("chunk.bucket"), in("chunk.gc")))
+                .because("the agent's jar leaves these packages out")
+                .check(product);
     }
 
     @ParameterizedTest
     @ValueSource(
-            strings = {
-                "standard",
-                "chunk",
-                "objectstore",
-                "modeswitch",
-                "agent",
-                "replication",
-                "catalog",
-                "grid",
-                "node",
-                "portal"
-            })
-    void aModuleUsesOnlyTheFloorsBelow(String module) {
-        String[] allowed =
-                java.util.stream.Stream.concat(
-                                java.util.stream.Stream.of(module), FLOORS.get(module).stream())
-                        .map(LayeringTest::in)
-                        .toArray(String[]::new);
-        noClasses()
-                .that()
-                .resideInAPackage(in(module))
-                .should()
-                .dependOnClassesThat(
-                        resideInAPackage("io.holdfast..").and(not(resideInAnyPackage(allowed))))
-                .because("a module may use what is below it, never beside or above it")
-                .check(product);
+            strings = {"catalog-replica", "replication", "site-grid", "coordinator", "rest-api"})
+    void theServersPartsNeedNeitherTheAgentNorAFrontEnd(String module) throws IOException {
+        assertThat(MavenModule.named(module).runtimeModules())
+                .doesNotContain("media-agent", "methods", "cli", "console");
     }
 
     @Test
-    void aRoomOfTheServerUsesOnlyThoseBeforeIt() {
-        for (int i = 0; i < ROOMS.size(); i++) {
-            String room = in("node." + ROOMS.get(i));
+    void aPackageOfTheServerUsesOnlyThoseBeforeIt() {
+        for (int i = 0; i < SERVER_PACKAGES.size(); i++) {
+            String room = in("node." + SERVER_PACKAGES.get(i));
             assertThat(product.stream().filter(resideInAPackage(room))).as(room).isNotEmpty();
             String[] later =
-                    ROOMS.subList(i + 1, ROOMS.size()).stream()
+                    SERVER_PACKAGES.subList(i + 1, SERVER_PACKAGES.size()).stream()
                             .map(r -> in("node." + r))
                             .toArray(String[]::new);
             noClasses()
@@ -203,21 +182,23 @@ class LayeringTest {
                     .should()
                     .dependOnClassesThat(resideInAnyPackage(later))
                     .allowEmptyShould(true)
-                    .because("whoever changes a room has to know only the rooms before it")
+                    .because("whoever changes a package has to know only those before it")
                     .check(product);
         }
     }
 
     @Test
-    void nobodyElseLooksIntoTheServersRooms() {
+    void nobodyElseUsesThePackagesOfTheServer() {
         noClasses()
                 .that()
                 .resideOutsideOfPackages(
-                        ROOMS.stream().map(r -> in("node." + r)).toArray(String[]::new))
+                        SERVER_PACKAGES.stream().map(r -> in("node." + r)).toArray(String[]::new))
                 .should()
                 .dependOnClassesThat(
                         resideInAnyPackage(
-                                ROOMS.stream().map(r -> in("node." + r)).toArray(String[]::new)))
+                                SERVER_PACKAGES.stream()
+                                        .map(r -> in("node." + r))
+                                        .toArray(String[]::new)))
                 .because("commands and integrations know a node by its API alone")
                 .check(product);
     }
@@ -276,30 +257,12 @@ class LayeringTest {
     }
 
     @Test
-    void thePortalKnowsTheClusterByItsApiAlone() {
-        DescribedPredicate<JavaClass> kit =
-                DescribedPredicate.describe(
-                        "are of its kit",
-                        c ->
-                                PORTALS_KIT.contains(
-                                        c.getName().replaceAll("^io\\.holdfast\\.|\\$.*", "")));
-        noClasses()
-                .that()
-                .resideInAnyPackage(in("portal"), "gg.jte.generated.portal..")
-                .should()
-                .dependOnClassesThat(
-                        resideInAPackage("io.holdfast..")
-                                .and(
-                                        not(
-                                                resideInAnyPackage(
-                                                        in("portal"),
-                                                        in("standard"),
-                                                        in("node.api"),
-                                                        in("node.client"))))
-                                .and(not(kit)))
-                .because(
-                        "a stolen portal is nobody: it opens no account, and reaches neither the record nor a catalog")
-                .check(product);
+    void thePortalNeedsOnlyTheApiAndTheWebKit() throws IOException {
+        Set<String> allowed = new HashSet<>(MavenModule.named("web-kit").runtimeModules());
+        assertThat(allowed)
+                .containsOnly("node-api", "standard", "common", "transport", "chunk-store");
+        allowed.add("web-kit");
+        assertThat(MavenModule.named("owner-portal").runtimeModules()).hasSameElementsAs(allowed);
     }
 
     @Test
@@ -337,7 +300,7 @@ class LayeringTest {
                 .should()
                 .dependOnClassesThat(resideInAPackage("org.apache.ratis.."))
                 .allowEmptyShould(true)
-                .because("shipping, state and site RPC outlive any Raft library (DECISIONS 8)")
+                .because("shipping, state and site RPC outlive any Raft library ")
                 .check(product);
     }
 
@@ -387,7 +350,7 @@ class LayeringTest {
     void theAgentStaysSmall() {
         noClasses()
                 .that()
-                .resideInAnyPackage(in("standard"), in("chunk"), in("modeswitch"), in("agent"))
+                .resideInAnyPackage(AGENT)
                 .should()
                 .dependOnClassesThat(
                         resideInAnyPackage(
@@ -422,20 +385,16 @@ class LayeringTest {
     void theAgentOnlyListensUntilAJobIsOrdered() {
         noClasses()
                 .that()
-                .resideInAPackage(in("agent"))
+                .resideInAnyPackage(in("agent"), in("storage.client"))
                 .and()
-                .resideOutsideOfPackage(in("agent.tls"))
-                .and()
-                .haveNameNotMatching("io\\.holdfast\\.agent\\.AgentMain(\\$.*)?")
-                .and() // a node's: its clock ends sessions, and it calls nobody
-                .doNotHaveFullyQualifiedName("io.holdfast.agent.storage.StorageService")
+                .haveNameNotMatching(".*[.]AgentServer([$].*)?")
                 .should()
                 .dependOnClassesThat(
                         DescribedPredicate.describe(
                                 "open a connection, or wake by themselves",
                                 c ->
                                         Set.of(
-                                                        "io.holdfast.agent.tls.ChannelCache",
+                                                        "io.holdfast.transport.tls.ChannelCache",
                                                         "io.grpc.ManagedChannelBuilder",
                                                         "java.net.Socket",
                                                         "java.net.http.HttpClient",
@@ -452,8 +411,8 @@ class LayeringTest {
                 .should(
                         askForAStorageOnlyIn(
                                 Set.of(
-                                        "io.holdfast.agent.Orders#client",
-                                        "io.holdfast.agent.RehearsalService$Sample#run")))
+                                        "io.holdfast.agent.service.Orders#client",
+                                        "io.holdfast.agent.service.RehearsalService$Sample#run")))
                 .because("these run an order, and dial the storage that it names")
                 .check(product);
     }
@@ -563,8 +522,6 @@ class LayeringTest {
         noClasses()
                 .that()
                 .resideInAPackage(in("chaos"))
-                .and()
-                .resideOutsideOfPackage(in("chaos.bench"))
                 .should()
                 .dependOnClassesThat(
                         resideInAPackage("io.holdfast..")
@@ -578,29 +535,7 @@ class LayeringTest {
                                                         in("chunk")))))
                 .because("the drill is only the script of commands that a person could type")
                 .check(product);
-        noClasses()
-                .that()
-                .resideInAPackage(in("chaos.bench"))
-                .should()
-                .dependOnClassesThat(
-                        resideInAPackage("io.holdfast..")
-                                .and(
-                                        not(
-                                                resideInAnyPackage(
-                                                        in("chaos"),
-                                                        "io.holdfast.node.api",
-                                                        "io.holdfast.node.client",
-                                                        "io.holdfast.node.rest",
-                                                        "io.holdfast.node.init",
-                                                        "io.holdfast.agent.tls",
-                                                        in("standard"))))
-                                .and(
-                                        not(
-                                                nameMatching(
-                                                        "io.holdfast.agent.Agent(Main|Config)([$].*)?"))))
-                .because(
-                        "a benchmark is an operator's REST client, and may start agents; it sees no server's inside")
-                .check(product);
+
         noClasses()
                 .that()
                 .resideInAPackage(in("chaos"))
@@ -640,15 +575,8 @@ class LayeringTest {
 
     private static List<Path> sources() throws IOException {
         List<Path> sources = new ArrayList<>();
-        try (Stream<Path> modules = Files.list(Path.of(".."))) {
-            for (Path main :
-                    modules.map(m -> m.resolve("src/main/java"))
-                            .filter(Files::isDirectory)
-                            .toList()) {
-                try (Stream<Path> files = Files.walk(main)) {
-                    files.filter(f -> f.toString().endsWith(".java")).forEach(sources::add);
-                }
-            }
+        for (MavenModule module : MavenModule.all()) {
+            sources.addAll(module.sources());
         }
         assertThat(sources).hasSizeGreaterThan(100);
         return sources;
@@ -679,5 +607,15 @@ class LayeringTest {
             }
         }
         assertThat(unexplained).as("split them, or say in their Javadoc why not").isEmpty();
+    }
+
+    private static List<String> classNames() throws IOException {
+        return sources().stream()
+                .map(file ->
+                        file.toString()
+                                .replaceAll(".*/src/main/java/|[.]java$", "")
+                                .replace('/', '.'))
+                .filter(name -> !name.endsWith("package-info"))
+                .toList();
     }
 }

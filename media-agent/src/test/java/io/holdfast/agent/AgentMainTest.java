@@ -2,7 +2,9 @@ package io.holdfast.agent;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.holdfast.agent.pki.CertificateAuthority;
+import io.holdfast.agent.config.AgentKeys;
+import io.holdfast.agent.service.TestKeys;
+import io.holdfast.transport.auth.CertificateAuthority;
 import java.io.BufferedReader;
 import java.io.InputStreamReader;
 import java.net.InetAddress;

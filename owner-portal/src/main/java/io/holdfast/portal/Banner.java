@@ -2,7 +2,7 @@ package io.holdfast.portal;
 
 import io.holdfast.node.api.Moment;
 import io.holdfast.node.api.StandingView;
-import io.holdfast.node.console.Sites;
+import io.holdfast.web.model.Sites;
 import java.util.Optional;
 import java.util.function.Function;
 

@@ -5,7 +5,7 @@ import io.holdfast.node.api.JobSearchApi.Row;
 import io.holdfast.node.api.JobView;
 import io.holdfast.node.api.OwnerApi;
 import io.holdfast.node.api.Requests;
-import io.holdfast.node.console.Pages;
+import io.holdfast.web.page.Pages;
 import io.micronaut.http.HttpResponse;
 import io.micronaut.http.annotation.Get;
 import io.micronaut.http.annotation.Post;

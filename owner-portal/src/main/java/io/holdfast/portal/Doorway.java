@@ -1,7 +1,7 @@
 package io.holdfast.portal;
 
-import io.holdfast.node.console.AuthFilter;
-import io.holdfast.node.console.ConsoleCertificate;
+import io.holdfast.web.page.AuthFilter;
+import io.holdfast.web.page.ConsoleCertificate;
 import io.micronaut.context.annotation.Replaces;
 import io.micronaut.core.type.Argument;
 import io.micronaut.http.HttpRequest;

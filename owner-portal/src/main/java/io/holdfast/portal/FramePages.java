@@ -1,10 +1,10 @@
 package io.holdfast.portal;
 
-import io.holdfast.node.console.Assets;
-import io.holdfast.node.console.AuthFilter;
-import io.holdfast.node.console.ErrorPages;
-import io.holdfast.node.console.Open;
-import io.holdfast.node.console.Pages;
+import io.holdfast.web.page.Assets;
+import io.holdfast.web.page.AuthFilter;
+import io.holdfast.web.page.ErrorPages;
+import io.holdfast.web.page.Open;
+import io.holdfast.web.page.Pages;
 import io.micronaut.http.HttpRequest;
 import io.micronaut.http.HttpResponse;
 import io.micronaut.http.HttpStatus;

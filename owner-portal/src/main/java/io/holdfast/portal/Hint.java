@@ -1,8 +1,8 @@
 package io.holdfast.portal;
 
 import io.holdfast.node.api.JobView;
-import io.holdfast.node.console.restore.Selection;
 import io.holdfast.standard.Identifier;
+import io.holdfast.web.model.Selection;
 import java.util.List;
 import java.util.regex.Pattern;
 import java.util.stream.Stream;

@@ -1,19 +1,19 @@
 package io.holdfast.portal;
 
-import io.holdfast.agent.Listening;
-import io.holdfast.agent.tls.PeerIdentity;
-import io.holdfast.agent.tls.TlsMaterial;
+import io.holdfast.common.Listening;
+import io.holdfast.common.config.PortalConfig;
+import io.holdfast.common.config.PortalRunner;
 import io.holdfast.node.api.Origin;
 import io.holdfast.node.api.PortalApi;
-import io.holdfast.node.cli.PortalRunner;
 import io.holdfast.node.client.RestClient;
-import io.holdfast.node.config.PortalConfig;
-import io.holdfast.node.console.ConsoleCertificate;
-import io.holdfast.node.console.ConsoleServer;
-import io.holdfast.node.rest.TlsIdentity;
 import io.holdfast.portal.ledger.Follower;
 import io.holdfast.portal.ledger.Ledger;
 import io.holdfast.standard.Endpoint;
+import io.holdfast.transport.auth.TlsIdentity;
+import io.holdfast.transport.tls.PeerIdentity;
+import io.holdfast.transport.tls.TlsMaterial;
+import io.holdfast.web.page.ConsoleCertificate;
+import io.holdfast.web.page.ConsoleServer;
 import java.io.IOException;
 import java.net.http.HttpClient;
 import java.time.Duration;

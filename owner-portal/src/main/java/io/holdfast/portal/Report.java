@@ -2,8 +2,8 @@ package io.holdfast.portal;
 
 import com.google.common.collect.Maps;
 import io.holdfast.node.api.OwnerApi;
-import io.holdfast.node.console.Words;
 import io.holdfast.portal.ledger.Sum;
+import io.holdfast.web.page.Words;
 import java.time.LocalDate;
 import java.util.List;
 import java.util.Map;

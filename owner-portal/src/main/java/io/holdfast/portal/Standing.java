@@ -3,7 +3,7 @@ package io.holdfast.portal;
 import io.holdfast.node.api.Moment;
 import io.holdfast.node.api.OwnerApi;
 import io.holdfast.node.api.Sizes;
-import io.holdfast.node.console.Words;
+import io.holdfast.web.page.Words;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.function.Function;

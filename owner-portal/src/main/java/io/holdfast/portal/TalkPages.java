@@ -4,7 +4,7 @@ import com.google.common.base.Enums;
 import io.holdfast.node.api.ApiException;
 import io.holdfast.node.api.Dates;
 import io.holdfast.node.api.OwnerApi;
-import io.holdfast.node.console.Pages;
+import io.holdfast.web.page.Pages;
 import io.micronaut.http.HttpResponse;
 import io.micronaut.http.HttpStatus;
 import io.micronaut.http.annotation.Get;

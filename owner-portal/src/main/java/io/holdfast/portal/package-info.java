@@ -10,7 +10,7 @@
 @Requires(property = PortalConfig.ENABLED)
 package io.holdfast.portal;
 
-import io.holdfast.node.config.PortalConfig;
+import io.holdfast.common.config.PortalConfig;
 import io.micronaut.context.annotation.Configuration;
 import io.micronaut.context.annotation.Requires;
 import org.jspecify.annotations.NullMarked;

@@ -1,6 +1,5 @@
 package io.holdfast.standard;
 
-import io.holdfast.standard.text.MailAddresses;
 import java.time.Duration;
 import java.util.Arrays;
 import java.util.List;

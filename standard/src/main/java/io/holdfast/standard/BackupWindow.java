@@ -1,7 +1,5 @@
 package io.holdfast.standard;
 
-import io.holdfast.standard.text.Times;
-import io.holdfast.standard.text.Typed;
 import java.time.Duration;
 import java.time.LocalTime;
 import java.time.ZonedDateTime;

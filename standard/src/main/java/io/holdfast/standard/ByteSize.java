@@ -1,6 +1,5 @@
 package io.holdfast.standard;
 
-import io.holdfast.standard.text.Typed;
 import java.math.BigDecimal;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;

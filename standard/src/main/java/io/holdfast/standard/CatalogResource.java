@@ -1,6 +1,5 @@
 package io.holdfast.standard;
 
-import io.holdfast.standard.text.Booleans;
 import java.util.Map;
 import java.util.UUID;
 

@@ -1,6 +1,5 @@
 package io.holdfast.standard;
 
-import io.holdfast.standard.text.Booleans;
 import java.nio.charset.StandardCharsets;
 import java.util.List;
 import java.util.Map;

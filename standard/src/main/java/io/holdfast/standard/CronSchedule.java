@@ -1,6 +1,5 @@
 package io.holdfast.standard;
 
-import io.holdfast.standard.text.Times;
 import java.time.LocalDate;
 import java.time.LocalDateTime;
 import java.time.LocalTime;

@@ -1,7 +1,5 @@
 package io.holdfast.standard;
 
-import io.holdfast.standard.text.Booleans;
-import io.holdfast.standard.text.Typed;
 import java.time.Duration;
 import java.util.Map;
 import java.util.Optional;

@@ -1,7 +1,5 @@
 package io.holdfast.standard;
 
-import io.holdfast.standard.text.Durations;
-import io.holdfast.standard.text.Typed;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;

@@ -1,6 +1,5 @@
 package io.holdfast.standard;
 
-import io.holdfast.standard.text.Zones;
 import java.time.ZoneId;
 import java.time.ZoneOffset;
 import java.util.List;

@@ -1,6 +1,5 @@
 package io.holdfast.standard;
 
-import io.holdfast.standard.text.Durations;
 import java.time.Duration;
 import java.util.regex.Pattern;
 

@@ -51,7 +51,7 @@ final class DrillBucket {
 
     /** Where the build of a checkout has put S3Proxy. */
     static Path server(String home) {
-        return Path.of(home, "object-store/target/server/s3proxy.jar");
+        return Path.of(home, "server/object-store/target/server/s3proxy.jar");
     }
 
     /** Starts the server, and gives each store a prefix, before its node starts. */

@@ -1,7 +1,7 @@
 package io.holdfast.chaos.bench;
 
-import io.holdfast.agent.AgentConfig;
-import io.holdfast.agent.AgentServer;
+import io.holdfast.agent.config.AgentConfig;
+import io.holdfast.agent.service.AgentServer;
 import io.holdfast.chaos.cluster.Programs;
 import java.nio.file.Path;
 import java.util.ArrayList;

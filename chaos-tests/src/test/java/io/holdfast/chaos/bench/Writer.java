@@ -1,13 +1,13 @@
 package io.holdfast.chaos.bench;
 
-import io.holdfast.agent.tls.TlsMaterial;
 import io.holdfast.node.api.ApiException;
 import io.holdfast.node.api.NodeApi;
 import io.holdfast.node.api.ResourceView;
 import io.holdfast.node.api.Saved;
 import io.holdfast.node.client.RestClient;
 import io.holdfast.node.init.OperatorContext;
-import io.holdfast.node.rest.TlsIdentity;
+import io.holdfast.transport.auth.TlsIdentity;
+import io.holdfast.transport.tls.TlsMaterial;
 import java.io.IOException;
 import java.net.http.HttpClient;
 import java.util.LinkedHashMap;

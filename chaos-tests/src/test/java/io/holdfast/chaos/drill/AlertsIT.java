@@ -3,9 +3,9 @@ package io.holdfast.chaos.drill;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.sun.net.httpserver.HttpServer;
-import io.holdfast.agent.tls.PeerIdentity;
-import io.holdfast.agent.tls.TlsMaterial;
 import io.holdfast.standard.Json;
+import io.holdfast.transport.tls.PeerIdentity;
+import io.holdfast.transport.tls.TlsMaterial;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
 import java.net.URI;

@@ -2,12 +2,12 @@ package io.holdfast.chaos.drill;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.holdfast.agent.tls.TlsMaterial;
 import io.holdfast.node.api.NodeApi;
 import io.holdfast.node.api.PieceView;
 import io.holdfast.node.api.Requests;
 import io.holdfast.node.client.RestClient;
-import io.holdfast.node.rest.TlsIdentity;
+import io.holdfast.transport.auth.TlsIdentity;
+import io.holdfast.transport.tls.TlsMaterial;
 import java.net.http.HttpClient;
 import java.util.UUID;
 import org.junit.jupiter.api.Test;

@@ -4,7 +4,6 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.assertj.core.api.Assertions.tuple;
 
-import io.holdfast.agent.tls.TlsMaterial;
 import io.holdfast.chaos.cluster.Commands;
 import io.holdfast.chaos.compare.TreeDigest;
 import io.holdfast.chaos.workload.TreeChanges;
@@ -16,8 +15,9 @@ import io.holdfast.node.api.ReconcileView;
 import io.holdfast.node.api.Requests;
 import io.holdfast.node.api.StatusView;
 import io.holdfast.node.client.RestClient;
-import io.holdfast.node.rest.TlsIdentity;
 import io.holdfast.standard.Endpoint;
+import io.holdfast.transport.auth.TlsIdentity;
+import io.holdfast.transport.tls.TlsMaterial;
 import java.net.http.HttpClient;
 import java.util.List;
 import java.util.Locale;

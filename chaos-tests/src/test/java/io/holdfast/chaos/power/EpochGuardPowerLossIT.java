@@ -2,11 +2,11 @@ package io.holdfast.chaos.power;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.holdfast.agent.epoch.EpochGuard;
 import io.holdfast.chaos.fault.PowerLoss;
 import io.holdfast.chaos.fault.Required;
 import io.holdfast.standard.Epoch;
 import io.holdfast.standard.Site;
+import io.holdfast.transport.epoch.EpochGuard;
 import java.nio.file.Path;
 import java.util.List;
 import org.junit.jupiter.api.io.TempDir;

@@ -2,8 +2,6 @@ package io.holdfast.chaos.power;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.holdfast.agent.pki.CertificateAuthority;
-import io.holdfast.agent.tls.TlsMaterial;
 import io.holdfast.chaos.fault.PowerLoss;
 import io.holdfast.chaos.fault.Required;
 import io.holdfast.replication.raft.LineageSpec;
@@ -16,6 +14,8 @@ import io.holdfast.standard.Endpoint;
 import io.holdfast.standard.Epoch;
 import io.holdfast.standard.Resource;
 import io.holdfast.standard.Site;
+import io.holdfast.transport.auth.CertificateAuthority;
+import io.holdfast.transport.tls.TlsMaterial;
 import java.net.InetAddress;
 import java.net.ServerSocket;
 import java.nio.file.Path;

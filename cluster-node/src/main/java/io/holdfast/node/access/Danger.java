@@ -1,6 +1,6 @@
 package io.holdfast.node.access;
 
-import io.holdfast.agent.OneLine;
+import io.holdfast.common.OneLine;
 import io.holdfast.modeswitch.AckPolicy;
 import io.holdfast.node.api.ApiException;
 import io.holdfast.node.api.Apis;
@@ -13,8 +13,8 @@ import io.holdfast.node.api.ResourceView;
 import io.holdfast.node.api.SiteApi;
 import io.holdfast.node.api.Sizes;
 import io.holdfast.node.jobs.GroupJob;
-import io.holdfast.node.record.RecordView;
 import io.holdfast.node.service.Harm;
+import io.holdfast.node.state.RecordView;
 import io.holdfast.replication.state.ClusterState;
 import io.holdfast.replication.state.Hold;
 import io.holdfast.standard.Site;

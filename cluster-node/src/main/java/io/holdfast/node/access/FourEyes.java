@@ -1,8 +1,6 @@
 package io.holdfast.node.access;
 
 import com.fasterxml.jackson.core.JsonProcessingException;
-import io.holdfast.agent.tls.PeerIdentity;
-import io.holdfast.agent.tls.Revocations;
 import io.holdfast.node.api.ApiException;
 import io.holdfast.node.api.Apis;
 import io.holdfast.node.api.ApprovalApi;
@@ -17,6 +15,8 @@ import io.holdfast.replication.state.Command;
 import io.holdfast.standard.Deed;
 import io.holdfast.standard.Permission;
 import io.holdfast.standard.Resource;
+import io.holdfast.transport.tls.PeerIdentity;
+import io.holdfast.transport.tls.Revocations;
 import java.lang.reflect.Method;
 import java.time.Instant;
 import java.time.InstantSource;

@@ -2,8 +2,8 @@ package io.holdfast.node.access;
 
 import io.holdfast.node.api.NodeApi;
 import io.holdfast.node.api.Saved;
-import io.holdfast.node.record.ClusterLog;
 import io.holdfast.node.service.Serving;
+import io.holdfast.node.state.ClusterLog;
 import io.holdfast.replication.state.ClusterState;
 import io.holdfast.replication.state.Command;
 import java.util.List;

@@ -1,6 +1,5 @@
 package io.holdfast.node.access;
 
-import io.holdfast.agent.tls.PeerIdentity;
 import io.holdfast.node.api.CatalogApi;
 import io.holdfast.node.api.JobSearchApi;
 import io.holdfast.node.api.JobView;
@@ -20,6 +19,7 @@ import io.holdfast.replication.state.JobRecord;
 import io.holdfast.standard.Permission;
 import io.holdfast.standard.Resource;
 import io.holdfast.standard.Rights;
+import io.holdfast.transport.tls.PeerIdentity;
 import java.lang.reflect.RecordComponent;
 import java.util.ArrayList;
 import java.util.Arrays;

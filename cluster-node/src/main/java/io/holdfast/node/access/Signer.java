@@ -1,10 +1,10 @@
 package io.holdfast.node.access;
 
-import io.holdfast.agent.tls.PeerIdentity;
-import io.holdfast.agent.tls.Revocations;
 import io.holdfast.node.api.ApiException;
 import io.holdfast.node.api.Caller;
 import io.holdfast.node.client.SignedRequest;
+import io.holdfast.transport.tls.PeerIdentity;
+import io.holdfast.transport.tls.Revocations;
 import java.security.cert.X509Certificate;
 import java.time.Instant;
 import java.util.Base64;

@@ -1,6 +1,5 @@
 package io.holdfast.node.access;
 
-import io.holdfast.agent.tls.Revocations;
 import io.holdfast.node.api.ApprovalApi;
 import io.holdfast.node.api.ApprovalApi.State;
 import io.holdfast.node.api.Caller;
@@ -10,6 +9,7 @@ import io.holdfast.replication.state.Command;
 import io.holdfast.replication.state.VersionedResource;
 import io.holdfast.standard.Permission;
 import io.holdfast.standard.Resource;
+import io.holdfast.transport.tls.Revocations;
 import java.nio.charset.StandardCharsets;
 import java.time.Duration;
 import java.time.Instant;

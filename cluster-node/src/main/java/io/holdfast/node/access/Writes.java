@@ -1,7 +1,5 @@
 package io.holdfast.node.access;
 
-import io.holdfast.agent.pki.CertificateAuthority;
-import io.holdfast.agent.tls.PeerIdentity;
 import io.holdfast.node.api.ApiException;
 import io.holdfast.node.api.NodeApi;
 import io.holdfast.node.api.Requests;
@@ -9,9 +7,9 @@ import io.holdfast.node.init.ClientDomain;
 import io.holdfast.node.init.ClientSecrets;
 import io.holdfast.node.init.Invitation;
 import io.holdfast.node.init.RecordedKey;
-import io.holdfast.node.record.Owners;
-import io.holdfast.node.record.RecordView;
 import io.holdfast.node.service.Harm;
+import io.holdfast.node.state.Owners;
+import io.holdfast.node.state.RecordView;
 import io.holdfast.replication.state.ClusterState;
 import io.holdfast.standard.BackupRules;
 import io.holdfast.standard.ClientResource;
@@ -19,6 +17,8 @@ import io.holdfast.standard.Endpoint;
 import io.holdfast.standard.Permission;
 import io.holdfast.standard.Resource;
 import io.holdfast.standard.Site;
+import io.holdfast.transport.auth.CertificateAuthority;
+import io.holdfast.transport.tls.PeerIdentity;
 import java.time.Instant;
 import java.util.Arrays;
 import java.util.HashMap;

@@ -1,6 +1,6 @@
 package io.holdfast.node.audit;
 
-import io.holdfast.agent.DurableFile;
+import io.holdfast.common.DurableFile;
 import io.holdfast.replication.state.AuditChain;
 import io.holdfast.replication.state.ClusterState;
 import io.holdfast.replication.state.EpochRecord;

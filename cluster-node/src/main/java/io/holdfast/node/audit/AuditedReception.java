@@ -1,6 +1,5 @@
 package io.holdfast.node.audit;
 
-import io.holdfast.agent.join.Knock;
 import io.holdfast.node.api.ApiException;
 import io.holdfast.node.api.Audit;
 import io.holdfast.node.api.Origin;
@@ -8,6 +7,7 @@ import io.holdfast.node.rest.Reception;
 import io.holdfast.replication.state.ClusterState;
 import io.holdfast.standard.Deed;
 import io.holdfast.standard.Json;
+import io.holdfast.transport.join.Knock;
 import java.util.Optional;
 import java.util.UUID;
 import java.util.function.Supplier;

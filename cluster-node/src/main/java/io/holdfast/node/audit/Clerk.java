@@ -3,7 +3,7 @@ package io.holdfast.node.audit;
 import io.holdfast.node.api.ApiException;
 import io.holdfast.node.api.AuditApi;
 import io.holdfast.node.api.Origin;
-import io.holdfast.node.record.Tempo;
+import io.holdfast.node.state.Tempo;
 import io.holdfast.node.view.Needs;
 import io.holdfast.replication.state.AuditChain;
 import io.holdfast.replication.state.ClusterState;

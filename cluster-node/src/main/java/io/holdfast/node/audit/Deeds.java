@@ -1,6 +1,6 @@
 package io.holdfast.node.audit;
 
-import io.holdfast.agent.OneLine;
+import io.holdfast.common.OneLine;
 import io.holdfast.node.api.AccountView;
 import io.holdfast.node.api.AlertApi;
 import io.holdfast.node.api.ApiException;
@@ -13,8 +13,8 @@ import io.holdfast.node.api.RehearsalView;
 import io.holdfast.node.api.Requests;
 import io.holdfast.node.api.ResourceView;
 import io.holdfast.node.api.Saved;
-import io.holdfast.node.record.RecordView;
-import io.holdfast.node.recordfile.Kind;
+import io.holdfast.node.resourcefile.Kind;
+import io.holdfast.node.state.RecordView;
 import io.holdfast.replication.state.ClusterState;
 import io.holdfast.replication.state.VersionedResource;
 import io.holdfast.standard.Deed;

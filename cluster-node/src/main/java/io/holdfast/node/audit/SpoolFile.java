@@ -1,6 +1,6 @@
 package io.holdfast.node.audit;
 
-import io.holdfast.agent.DurableFile;
+import io.holdfast.common.DurableFile;
 import java.io.IOException;
 import java.nio.channels.FileChannel;
 import java.nio.charset.StandardCharsets;

@@ -2,7 +2,7 @@ package io.holdfast.node.recovery;
 
 import io.holdfast.chunk.PieceHeader;
 import io.holdfast.node.jobs.JobPlanner;
-import io.holdfast.node.record.RecordView;
+import io.holdfast.node.state.RecordView;
 import io.holdfast.node.stores.PieceRows;
 import io.holdfast.replication.state.Applied;
 import io.holdfast.replication.state.ClusterState;

@@ -1,7 +1,5 @@
 package io.holdfast.node.recovery;
 
-import io.holdfast.agent.tls.PeerIdentity;
-import io.holdfast.agent.wire.RemoteException;
 import io.holdfast.catalog.CatalogDatabase;
 import io.holdfast.catalog.CatalogDatabaseConfig;
 import io.holdfast.catalog.CatalogRow;
@@ -16,9 +14,9 @@ import io.holdfast.node.config.MbrBoot;
 import io.holdfast.node.init.ClusterFiles;
 import io.holdfast.node.init.DomainSecret;
 import io.holdfast.node.init.OpenedMbr;
-import io.holdfast.node.record.Peers;
-import io.holdfast.node.record.RecordView;
 import io.holdfast.node.rehearsal.BareSandbox;
+import io.holdfast.node.state.Peers;
+import io.holdfast.node.state.RecordView;
 import io.holdfast.node.stores.PieceRows;
 import io.holdfast.node.stores.RecordCopy;
 import io.holdfast.replication.site.SiteDescription;
@@ -30,6 +28,8 @@ import io.holdfast.standard.FormatException;
 import io.holdfast.standard.Mbr;
 import io.holdfast.standard.NodeAddress;
 import io.holdfast.standard.Site;
+import io.holdfast.transport.tls.PeerIdentity;
+import io.holdfast.transport.wire.RemoteException;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;

@@ -1,14 +1,14 @@
 package io.holdfast.node.recovery;
 
-import io.holdfast.agent.DurableFile;
-import io.holdfast.node.config.ConfigException;
+import io.holdfast.common.DurableFile;
+import io.holdfast.common.config.ConfigException;
 import io.holdfast.node.config.NodeConfig;
 import io.holdfast.node.config.NodeYaml;
 import io.holdfast.node.init.ClusterFiles;
 import io.holdfast.node.init.NodeEnrolment;
 import io.holdfast.node.init.NodeFolder;
 import io.holdfast.node.init.OpenedMbr;
-import io.holdfast.node.record.RecordView;
+import io.holdfast.node.state.RecordView;
 import io.holdfast.replication.state.ClusterState;
 import io.holdfast.standard.CatalogResource;
 import io.holdfast.standard.DeviceResource;
@@ -18,7 +18,7 @@ import io.holdfast.standard.Identifier.Param.KeyValue;
 import io.holdfast.standard.Mbr;
 import io.holdfast.standard.NodeAddress;
 import io.holdfast.standard.Site;
-import io.holdfast.standard.text.TextFiles;
+import io.holdfast.standard.TextFiles;
 import java.io.IOException;
 import java.nio.channels.FileChannel;
 import java.nio.charset.StandardCharsets;

@@ -1,11 +1,5 @@
 package io.holdfast.node.recovery;
 
-import io.holdfast.agent.pki.CertificateAuthority;
-import io.holdfast.agent.pki.Credentials;
-import io.holdfast.agent.tls.PeerIdentity;
-import io.holdfast.agent.tls.Revocation;
-import io.holdfast.agent.tls.Revocations;
-import io.holdfast.agent.tls.TlsMaterial;
 import io.holdfast.node.init.ClusterInit;
 import io.holdfast.node.init.NodeEnrolment;
 import io.holdfast.node.init.OpenedMbr;
@@ -14,6 +8,12 @@ import io.holdfast.replication.state.VersionedResource;
 import io.holdfast.standard.OperatorResource;
 import io.holdfast.standard.Resource;
 import io.holdfast.standard.RevocationResource;
+import io.holdfast.transport.auth.CertificateAuthority;
+import io.holdfast.transport.pki.Credentials;
+import io.holdfast.transport.tls.PeerIdentity;
+import io.holdfast.transport.tls.Revocation;
+import io.holdfast.transport.tls.Revocations;
+import io.holdfast.transport.tls.TlsMaterial;
 import java.io.IOException;
 import java.security.cert.CertificateException;
 import java.time.Duration;

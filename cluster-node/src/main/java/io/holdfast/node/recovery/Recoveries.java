@@ -1,8 +1,8 @@
 package io.holdfast.node.recovery;
 
+import io.holdfast.common.config.ConfigException;
 import io.holdfast.node.cli.Findings;
 import io.holdfast.node.cli.RecoveryRunner;
-import io.holdfast.node.config.ConfigException;
 import io.holdfast.node.config.NodeConfig;
 import io.holdfast.node.init.OpenedMbr;
 import java.io.IOException;

@@ -1,14 +1,14 @@
 package io.holdfast.node.recovery;
 
-import io.holdfast.agent.DurableFile;
-import io.holdfast.agent.Listening;
 import io.holdfast.catalog.CatalogDatabase;
 import io.holdfast.catalog.CatalogDatabaseConfig;
 import io.holdfast.catalog.CatalogMove;
 import io.holdfast.chunk.folder.StoreReader;
+import io.holdfast.common.DurableFile;
+import io.holdfast.common.Listening;
+import io.holdfast.common.config.ConfigException;
 import io.holdfast.node.api.ApiException;
 import io.holdfast.node.cli.Findings;
-import io.holdfast.node.config.ConfigException;
 import io.holdfast.node.config.NodeConfig;
 import io.holdfast.node.config.NodeYaml;
 import io.holdfast.node.init.ClusterFiles;
@@ -16,7 +16,7 @@ import io.holdfast.node.stores.CatalogHome;
 import io.holdfast.node.stores.PieceRows;
 import io.holdfast.node.stores.RecordCopy;
 import io.holdfast.replication.state.ClusterState;
-import io.holdfast.standard.text.TextFiles;
+import io.holdfast.standard.TextFiles;
 import java.io.IOException;
 import java.net.InetSocketAddress;
 import java.net.ServerSocket;

@@ -1,9 +1,5 @@
 package io.holdfast.node.recovery;
 
-import io.holdfast.agent.tls.ChannelCache;
-import io.holdfast.agent.tls.PeerIdentity;
-import io.holdfast.agent.wire.RemoteException;
-import io.holdfast.agent.wire.Wire;
 import io.holdfast.catalog.CatalogClient;
 import io.holdfast.catalog.CatalogStatus;
 import io.holdfast.node.api.ApiException;
@@ -14,6 +10,10 @@ import io.holdfast.replication.state.Tail;
 import io.holdfast.standard.Endpoint;
 import io.holdfast.standard.Epoch;
 import io.holdfast.standard.NodeAddress;
+import io.holdfast.transport.tls.ChannelCache;
+import io.holdfast.transport.tls.PeerIdentity;
+import io.holdfast.transport.wire.RemoteException;
+import io.holdfast.transport.wire.Wire;
 import java.io.IOException;
 import java.net.InetSocketAddress;
 import java.net.Socket;

@@ -1,19 +1,19 @@
 package io.holdfast.node.server;
 
-import io.holdfast.agent.Listening;
-import io.holdfast.agent.tls.TlsMaterial;
+import io.holdfast.common.Listening;
 import io.holdfast.node.config.NodeConfig;
 import io.holdfast.node.console.Changes;
 import io.holdfast.node.console.ConsoleApp;
-import io.holdfast.node.console.ConsoleCertificate;
-import io.holdfast.node.console.ConsoleServer;
 import io.holdfast.node.console.Place;
-import io.holdfast.node.console.Sites;
 import io.holdfast.node.view.Needs.Fact;
 import io.holdfast.replication.raft.RaftEvents;
 import io.holdfast.replication.state.ClusterState;
 import io.holdfast.replication.state.RecordEvent;
 import io.holdfast.standard.Endpoint;
+import io.holdfast.transport.tls.TlsMaterial;
+import io.holdfast.web.model.Sites;
+import io.holdfast.web.page.ConsoleCertificate;
+import io.holdfast.web.page.ConsoleServer;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.util.ArrayList;

@@ -1,18 +1,18 @@
 package io.holdfast.node.server;
 
-import io.holdfast.agent.tls.TlsMaterial;
 import io.holdfast.node.alerts.Courier;
 import io.holdfast.node.config.NodeConfig;
 import io.holdfast.node.history.OwnerFeed;
 import io.holdfast.node.init.ClusterFiles;
 import io.holdfast.node.init.Seal;
-import io.holdfast.node.record.ClusterLog;
-import io.holdfast.node.record.Peers;
 import io.holdfast.node.service.NodeService;
 import io.holdfast.node.service.OwnerPost;
 import io.holdfast.node.service.OwnerService;
 import io.holdfast.node.site.SiteController;
+import io.holdfast.node.state.ClusterLog;
+import io.holdfast.node.state.Peers;
 import io.holdfast.standard.Site;
+import io.holdfast.transport.tls.TlsMaterial;
 import java.io.IOException;
 import java.security.SecureRandom;
 import java.time.Duration;

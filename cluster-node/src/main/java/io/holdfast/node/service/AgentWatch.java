@@ -1,7 +1,7 @@
 package io.holdfast.node.service;
 
 import io.holdfast.node.jobs.Scheduler;
-import io.holdfast.node.record.RecordView;
+import io.holdfast.node.state.RecordView;
 import io.holdfast.node.view.Needs.Fact;
 import io.holdfast.node.view.ScheduledBackups;
 import io.holdfast.replication.state.ClusterState;

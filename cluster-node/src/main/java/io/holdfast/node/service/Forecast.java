@@ -5,7 +5,7 @@ import io.holdfast.node.api.IdentifierView;
 import io.holdfast.node.api.Moment;
 import io.holdfast.node.api.RetentionView;
 import io.holdfast.node.jobs.Quota;
-import io.holdfast.node.record.RecordView;
+import io.holdfast.node.state.RecordView;
 import io.holdfast.node.view.ScheduledBackups;
 import io.holdfast.node.view.Views;
 import io.holdfast.replication.state.Applied;

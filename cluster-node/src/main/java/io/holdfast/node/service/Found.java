@@ -1,10 +1,10 @@
 package io.holdfast.node.service;
 
-import io.holdfast.agent.find.NamePattern;
-import io.holdfast.agent.piece.PathText;
+import io.holdfast.agent.orders.NamePattern;
 import io.holdfast.agent.proto.v1.FindReply;
 import io.holdfast.agent.proto.v1.FindSummary;
 import io.holdfast.agent.proto.v1.FoundPath;
+import io.holdfast.common.PathText;
 import io.holdfast.node.api.ApiException;
 import io.holdfast.node.api.FindApi;
 import io.holdfast.node.api.FoundView;

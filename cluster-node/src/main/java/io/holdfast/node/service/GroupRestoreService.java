@@ -1,17 +1,17 @@
 package io.holdfast.node.service;
 
-import io.holdfast.agent.wire.RemoteException;
 import io.holdfast.node.api.ApiException;
 import io.holdfast.node.api.Caller;
 import io.holdfast.node.api.GroupRestoreApi;
 import io.holdfast.node.api.Saved;
 import io.holdfast.node.jobs.GroupJob;
 import io.holdfast.node.jobs.GroupPlanner;
-import io.holdfast.node.record.ClusterLog;
-import io.holdfast.node.record.Peers;
-import io.holdfast.node.record.RecordView;
+import io.holdfast.node.state.ClusterLog;
+import io.holdfast.node.state.Peers;
+import io.holdfast.node.state.RecordView;
 import io.holdfast.replication.state.ClusterState;
 import io.holdfast.standard.CatalogRecord;
+import io.holdfast.transport.wire.RemoteException;
 import java.time.InstantSource;
 import java.util.List;
 import java.util.Optional;

@@ -1,6 +1,6 @@
 package io.holdfast.node.service;
 
-import io.holdfast.agent.push.Attested;
+import io.holdfast.agent.packages.Attested;
 import io.holdfast.node.api.ApiException;
 import io.holdfast.node.api.ForecastView;
 import io.holdfast.node.api.Requests;
@@ -8,8 +8,8 @@ import io.holdfast.node.api.ResourceView;
 import io.holdfast.node.init.ClientDomain;
 import io.holdfast.node.init.ClientSecrets;
 import io.holdfast.node.jobs.Quota;
-import io.holdfast.node.record.RecordView;
-import io.holdfast.node.record.RecordView.Client;
+import io.holdfast.node.state.RecordView;
+import io.holdfast.node.state.RecordView.Client;
 import io.holdfast.replication.state.ClusterState;
 import io.holdfast.replication.state.Command;
 import io.holdfast.replication.state.VersionedResource;

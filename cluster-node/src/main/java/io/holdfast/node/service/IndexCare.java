@@ -1,7 +1,7 @@
 package io.holdfast.node.service;
 
 import io.holdfast.node.jobs.AgentWords;
-import io.holdfast.node.record.RecordView;
+import io.holdfast.node.state.RecordView;
 import io.holdfast.replication.state.ClusterState;
 import io.holdfast.replication.state.JobRecord;
 import java.time.Duration;

@@ -1,11 +1,6 @@
 package io.holdfast.node.service;
 
-import io.holdfast.agent.Alarms;
-import io.holdfast.agent.join.Knock;
-import io.holdfast.agent.pki.Keys;
-import io.holdfast.agent.pki.Pem;
-import io.holdfast.agent.tls.PeerIdentity;
-import io.holdfast.agent.tls.TlsMaterial;
+import io.holdfast.common.Alarms;
 import io.holdfast.node.api.ApiException;
 import io.holdfast.node.api.CertificateApi;
 import io.holdfast.node.config.NodeConfig;
@@ -23,6 +18,11 @@ import io.holdfast.standard.Mbr;
 import io.holdfast.standard.MbrFormat;
 import io.holdfast.standard.Resource;
 import io.holdfast.standard.Site;
+import io.holdfast.transport.join.Knock;
+import io.holdfast.transport.pki.Keys;
+import io.holdfast.transport.pki.Pem;
+import io.holdfast.transport.tls.PeerIdentity;
+import io.holdfast.transport.tls.TlsMaterial;
 import java.io.IOException;
 import java.net.InetSocketAddress;
 import java.net.Socket;

@@ -7,7 +7,7 @@ import io.holdfast.node.history.HistoryService;
 import io.holdfast.node.history.JobRows;
 import io.holdfast.node.jobs.JobJournal;
 import io.holdfast.node.jobs.Protector;
-import io.holdfast.node.record.RecordView;
+import io.holdfast.node.state.RecordView;
 import io.holdfast.replication.state.ClusterState;
 import io.holdfast.replication.state.JobRecord;
 import io.holdfast.replication.state.JobState;

@@ -2,9 +2,9 @@ package io.holdfast.node.service;
 
 import io.holdfast.modeswitch.ReplicationState;
 import io.holdfast.modeswitch.WriteAnswer;
-import io.holdfast.node.record.Acknowledgements;
-import io.holdfast.node.record.ClusterLog;
 import io.holdfast.node.site.SiteController;
+import io.holdfast.node.state.Acknowledgements;
+import io.holdfast.node.state.ClusterLog;
 import io.holdfast.replication.state.ClusterState;
 import java.time.Duration;
 import java.time.Instant;

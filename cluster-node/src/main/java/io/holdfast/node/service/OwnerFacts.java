@@ -1,9 +1,9 @@
 package io.holdfast.node.service;
 
 import io.holdfast.node.api.OwnerApi;
-import io.holdfast.node.record.OwnerNotes;
-import io.holdfast.node.record.Owners;
-import io.holdfast.node.record.RecordView;
+import io.holdfast.node.state.OwnerNotes;
+import io.holdfast.node.state.Owners;
+import io.holdfast.node.state.RecordView;
 import io.holdfast.node.view.Needs.Fact;
 import io.holdfast.node.view.OwnerNeeds.Matter;
 import io.holdfast.replication.state.ClusterState;

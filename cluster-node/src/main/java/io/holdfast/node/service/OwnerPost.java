@@ -1,14 +1,14 @@
 package io.holdfast.node.service;
 
-import io.holdfast.agent.OneLine;
+import io.holdfast.common.OneLine;
 import io.holdfast.node.alerts.Courier;
 import io.holdfast.node.alerts.OwnerLetter;
 import io.holdfast.node.api.ApiException;
 import io.holdfast.node.init.Seal;
-import io.holdfast.node.record.ClusterRecord;
-import io.holdfast.node.record.OwnerNotes;
-import io.holdfast.node.record.Owners;
-import io.holdfast.node.record.RecordView;
+import io.holdfast.node.state.ClusterRecord;
+import io.holdfast.node.state.OwnerNotes;
+import io.holdfast.node.state.Owners;
+import io.holdfast.node.state.RecordView;
 import io.holdfast.replication.state.ClusterState;
 import io.holdfast.replication.state.Command;
 import io.holdfast.replication.state.VersionedResource;

@@ -3,9 +3,9 @@ package io.holdfast.node.service;
 import io.holdfast.node.api.CatalogApi;
 import io.holdfast.node.api.Requests;
 import io.holdfast.node.jobs.Protector;
-import io.holdfast.node.record.ClusterLog;
-import io.holdfast.node.record.Peers;
-import io.holdfast.node.record.RecordView;
+import io.holdfast.node.state.ClusterLog;
+import io.holdfast.node.state.Peers;
+import io.holdfast.node.state.RecordView;
 
 /** All catalogs as one, as the leader sees them; as this node does, when no leader answers. Thread-safe; blocks. */
 public final class PieceLists implements CatalogApi {

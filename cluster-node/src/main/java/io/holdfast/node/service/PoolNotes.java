@@ -1,7 +1,7 @@
 package io.holdfast.node.service;
 
-import io.holdfast.node.record.Pools;
-import io.holdfast.node.record.RecordView;
+import io.holdfast.node.state.Pools;
+import io.holdfast.node.state.RecordView;
 import io.holdfast.standard.DeviceResource;
 import io.holdfast.standard.Endpoint;
 import io.holdfast.standard.NodeAddress;

@@ -1,8 +1,8 @@
 package io.holdfast.node.service;
 
 import io.holdfast.agent.files.FileScanner;
-import io.holdfast.agent.push.Attested;
-import io.holdfast.agent.wire.DomainMoves;
+import io.holdfast.agent.orders.DomainMoves;
+import io.holdfast.agent.packages.Attested;
 import io.holdfast.node.api.ApiException;
 import io.holdfast.node.api.ClientView;
 import io.holdfast.node.api.ForecastView;
@@ -11,11 +11,11 @@ import io.holdfast.node.api.ResourceView;
 import io.holdfast.node.init.ClientDomain;
 import io.holdfast.node.init.Invitation;
 import io.holdfast.node.init.SignOn;
-import io.holdfast.node.lifetime.Garbage;
-import io.holdfast.node.record.ClusterLog;
-import io.holdfast.node.record.Pools;
-import io.holdfast.node.record.RecordView;
-import io.holdfast.node.recordfile.Kind;
+import io.holdfast.node.resourcefile.Kind;
+import io.holdfast.node.retention.Garbage;
+import io.holdfast.node.state.ClusterLog;
+import io.holdfast.node.state.Pools;
+import io.holdfast.node.state.RecordView;
 import io.holdfast.node.view.ScheduledBackups;
 import io.holdfast.replication.state.ClusterState;
 import io.holdfast.replication.state.Command;

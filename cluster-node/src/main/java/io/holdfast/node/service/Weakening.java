@@ -2,9 +2,9 @@ package io.holdfast.node.service;
 
 import io.holdfast.node.config.NodeConfig;
 import io.holdfast.node.methods.MethodService;
-import io.holdfast.node.record.Owners;
-import io.holdfast.node.record.RecordView;
-import io.holdfast.node.record.RecordView.Client;
+import io.holdfast.node.state.Owners;
+import io.holdfast.node.state.RecordView;
+import io.holdfast.node.state.RecordView.Client;
 import io.holdfast.replication.state.ClusterState;
 import io.holdfast.replication.state.VersionedResource;
 import io.holdfast.standard.Endpoint;

@@ -2,12 +2,12 @@ package io.holdfast.node.fuzz;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
-import io.holdfast.agent.push.Manifest;
-import io.holdfast.agent.push.PackageFile;
-import io.holdfast.agent.push.Rollout;
-import io.holdfast.agent.push.Statement;
-import io.holdfast.agent.push.Trust;
-import io.holdfast.agent.push.VendorKeys;
+import io.holdfast.agent.packages.Manifest;
+import io.holdfast.agent.packages.PackageFile;
+import io.holdfast.agent.packages.Rollout;
+import io.holdfast.agent.packages.Statement;
+import io.holdfast.agent.packages.Trust;
+import io.holdfast.agent.packages.VendorKeys;
 import io.holdfast.standard.FormatException;
 import io.holdfast.standard.Release;
 import java.io.ByteArrayOutputStream;

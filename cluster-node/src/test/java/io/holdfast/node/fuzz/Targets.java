@@ -3,21 +3,15 @@ package io.holdfast.node.fuzz;
 import com.google.protobuf.ByteString;
 import com.google.protobuf.InvalidProtocolBufferException;
 import com.google.protobuf.Message;
-import io.holdfast.agent.AgentConfig;
+import io.holdfast.agent.config.AgentConfig;
 import io.holdfast.agent.database.MariaDbEvents;
 import io.holdfast.agent.database.MariaDbScript;
-import io.holdfast.agent.epoch.EpochGuard;
 import io.holdfast.agent.files.FileCache;
 import io.holdfast.agent.find.IndexSearch;
-import io.holdfast.agent.find.NamePattern;
-import io.holdfast.agent.join.Knock;
-import io.holdfast.agent.join.Token;
-import io.holdfast.agent.pki.Keys;
-import io.holdfast.agent.pki.Pem;
+import io.holdfast.agent.orders.NamePattern;
+import io.holdfast.agent.orders.Permits;
 import io.holdfast.agent.proto.v1.FindOrder;
 import io.holdfast.agent.proto.v1.Permit;
-import io.holdfast.agent.tls.PeerIdentity;
-import io.holdfast.agent.wire.Permits;
 import io.holdfast.chunk.ChunkId;
 import io.holdfast.chunk.ChunkStore;
 import io.holdfast.chunk.ClientKeys;
@@ -35,8 +29,8 @@ import io.holdfast.chunk.WrongPassphrase;
 import io.holdfast.chunk.bucket.BucketSettings;
 import io.holdfast.chunk.folder.FolderChunkStore;
 import io.holdfast.chunk.proto.v2.Node;
+import io.holdfast.common.config.ConfigException;
 import io.holdfast.node.alerts.OwnBook;
-import io.holdfast.node.config.ConfigException;
 import io.holdfast.node.config.NodeConfig;
 import io.holdfast.node.config.RoleFile;
 import io.holdfast.node.init.Account;
@@ -46,13 +40,13 @@ import io.holdfast.node.init.MbrKeys;
 import io.holdfast.node.init.Pass;
 import io.holdfast.node.init.Seal;
 import io.holdfast.node.init.SignOn;
-import io.holdfast.node.people.IdToken;
-import io.holdfast.node.people.Marks;
-import io.holdfast.node.people.MockProvider;
-import io.holdfast.node.record.TestCluster;
-import io.holdfast.node.recordfile.HostsFile;
-import io.holdfast.node.recordfile.RecordFile;
+import io.holdfast.node.resourcefile.HostsFile;
+import io.holdfast.node.resourcefile.RecordFile;
 import io.holdfast.node.rest.TestPki;
+import io.holdfast.node.signin.IdToken;
+import io.holdfast.node.signin.Marks;
+import io.holdfast.node.signin.MockProvider;
+import io.holdfast.node.state.TestCluster;
 import io.holdfast.node.stores.RecordCopy;
 import io.holdfast.replication.proto.cluster.v1.State;
 import io.holdfast.replication.state.Applied;
@@ -84,7 +78,13 @@ import io.holdfast.standard.Retention;
 import io.holdfast.standard.Rights;
 import io.holdfast.standard.Site;
 import io.holdfast.standard.Source;
-import io.holdfast.standard.text.TextFiles;
+import io.holdfast.standard.TextFiles;
+import io.holdfast.transport.epoch.EpochGuard;
+import io.holdfast.transport.join.Knock;
+import io.holdfast.transport.join.Token;
+import io.holdfast.transport.pki.Keys;
+import io.holdfast.transport.pki.Pem;
+import io.holdfast.transport.tls.PeerIdentity;
 import java.io.ByteArrayInputStream;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;
@@ -553,13 +553,17 @@ final class Targets {
         Set<Class<? extends Throwable>> corrupt = Set.of(StoreException.Corrupt.class);
         bytes(
                 "frame",
-                golden("chunk-store", "frame-"),
+                golden("libs/chunk-store", "frame-"),
                 bytes -> Frame.parse(bytes, 0, bytes.length),
                 corrupt);
-        bytes("piece-header", golden("chunk-store", "frame-piece"), PieceHeader::parse, corrupt);
+        bytes(
+                "piece-header",
+                golden("libs/chunk-store", "frame-piece"),
+                PieceHeader::parse,
+                corrupt);
         bytes(
                 "key-slot",
-                golden("chunk-store", "key-slot-passphrase"),
+                golden("libs/chunk-store", "key-slot-passphrase"),
                 bytes ->
                         KeySlot.openWithPassphrase(
                                 bytes,
@@ -569,12 +573,12 @@ final class Targets {
                 Set.of(FormatException.class, WrongPassphrase.class));
         bytes(
                 "client-keys",
-                golden("chunk-store", "client-keys"),
+                golden("libs/chunk-store", "client-keys"),
                 ClientKeys::parse,
                 Set.of(FormatException.class));
         message(
                 "manifest",
-                golden("chunk-store", "manifest-directory"),
+                golden("libs/chunk-store", "manifest-directory"),
                 Node.getDefaultInstance(),
                 Targets::walk,
                 corrupt);
@@ -785,7 +789,7 @@ final class Targets {
     private void store() throws IOException {
         Path made = temp.resolve("store");
         try (ChunkStore store = FolderChunkStore.open(made, FolderChunkStore.Options.DEFAULT)) {
-            for (byte[] frame : golden("chunk-store", "frame-data")) {
+            for (byte[] frame : golden("libs/chunk-store", "frame-data")) {
                 store.append(ID, frame, 0, frame.length);
             }
             store.sync();

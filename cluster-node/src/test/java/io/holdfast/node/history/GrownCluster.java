@@ -21,7 +21,7 @@ import io.holdfast.node.init.ClusterInit;
 import io.holdfast.node.init.DomainSecret;
 import io.holdfast.node.jobs.JobPlanner;
 import io.holdfast.node.jobs.Scheduler;
-import io.holdfast.node.record.RecordView;
+import io.holdfast.node.state.RecordView;
 import io.holdfast.node.stores.CatalogHome;
 import io.holdfast.node.stores.RecordCopy;
 import io.holdfast.replication.raft.Snapshots;

@@ -1,8 +1,5 @@
 package io.holdfast.node.history;
 
-import io.holdfast.agent.pki.CertificateAuthority;
-import io.holdfast.agent.pki.Credentials;
-import io.holdfast.agent.tls.PeerIdentity;
 import io.holdfast.catalog.CatalogHistory;
 import io.holdfast.node.api.JobView;
 import io.holdfast.node.api.Moment;
@@ -13,14 +10,17 @@ import io.holdfast.node.config.NodeConfig;
 import io.holdfast.node.init.Account;
 import io.holdfast.node.init.ClusterFiles;
 import io.holdfast.node.init.Seal;
-import io.holdfast.node.record.OwnerNotes;
 import io.holdfast.node.service.SignedVerdicts;
+import io.holdfast.node.state.OwnerNotes;
 import io.holdfast.replication.state.ClusterState;
 import io.holdfast.replication.state.VersionedResource;
 import io.holdfast.standard.OwnerResource;
 import io.holdfast.standard.Resource;
 import io.holdfast.standard.Rights;
 import io.holdfast.standard.Uuid7;
+import io.holdfast.transport.auth.CertificateAuthority;
+import io.holdfast.transport.pki.Credentials;
+import io.holdfast.transport.tls.PeerIdentity;
 import java.nio.file.Path;
 import java.security.PrivateKey;
 import java.security.SecureRandom;

@@ -1,11 +1,10 @@
 package io.holdfast.node.history;
 
-import static io.holdfast.node.record.TestCluster.CRIT;
+import static io.holdfast.node.state.TestCluster.CRIT;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.assertj.core.api.Assertions.tuple;
 
-import io.holdfast.agent.wire.RemoteException;
 import io.holdfast.catalog.CatalogDatabase;
 import io.holdfast.catalog.CatalogDatabaseConfig;
 import io.holdfast.catalog.CatalogException;
@@ -30,8 +29,8 @@ import io.holdfast.node.console.dr.StoragePage;
 import io.holdfast.node.init.Seal;
 import io.holdfast.node.jobs.JobPlanner;
 import io.holdfast.node.jobs.Scheduler;
-import io.holdfast.node.record.RecordView;
-import io.holdfast.node.record.TestCluster;
+import io.holdfast.node.state.RecordView;
+import io.holdfast.node.state.TestCluster;
 import io.holdfast.replication.state.ClusterState;
 import io.holdfast.replication.state.JobRecord;
 import io.holdfast.replication.state.JobState;
@@ -43,6 +42,7 @@ import io.holdfast.standard.OwnerResource;
 import io.holdfast.standard.Rights;
 import io.holdfast.standard.Site;
 import io.holdfast.standard.Uuid7;
+import io.holdfast.transport.wire.RemoteException;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;

@@ -6,10 +6,10 @@ import io.holdfast.catalog.CatalogFilter;
 import io.holdfast.chunk.ChunkId;
 import io.holdfast.chunk.folder.StoreReader;
 import io.holdfast.node.cli.Findings;
-import io.holdfast.node.cli.FindingsTest;
-import io.holdfast.node.record.RealSites;
-import io.holdfast.node.record.RealSites.Piece;
-import io.holdfast.node.record.TestCluster;
+import io.holdfast.node.cli.TestFindings;
+import io.holdfast.node.state.RealSites;
+import io.holdfast.node.state.RealSites.Piece;
+import io.holdfast.node.state.TestCluster;
 import io.holdfast.replication.state.ClusterState;
 import io.holdfast.replication.state.Command;
 import io.holdfast.replication.state.Expiry;
@@ -54,7 +54,7 @@ class CatalogRebuildTest {
                                     Long.MAX_VALUE,
                                     "ada",
                                     "left"));
-            Findings findings = FindingsTest.unheard();
+            Findings findings = TestFindings.unheard();
 
             try (StoreReader store = new StoreReader(sites.local.folder())) {
                 new CatalogRebuild(store, "l1", sites.cluster.state(), findings)
@@ -74,11 +74,11 @@ class CatalogRebuildTest {
 
     private static boolean isFitToMerge(RealSites sites) throws Exception {
         try (StoreReader store = new StoreReader(sites.local.folder())) {
-            Findings findings = FindingsTest.unheard();
+            Findings findings = TestFindings.unheard();
             CatalogRebuild rebuild =
                     new CatalogRebuild(store, "l1", sites.cluster.state(), findings);
             rebuild.into(sites.local.catalog(), _ -> true, _ -> true);
-            assertThat(FindingsTest.text(findings)).contains("lacks chunks in this store");
+            assertThat(TestFindings.text(findings)).contains("lacks chunks in this store");
             return rebuild.hasAllAwaited();
         }
     }
@@ -120,14 +120,14 @@ class CatalogRebuildTest {
                                     Long.MAX_VALUE,
                                     "ada",
                                     "stolen"));
-            Findings findings = FindingsTest.unheard();
+            Findings findings = TestFindings.unheard();
 
             try (StoreReader store = new StoreReader(sites.local.folder())) {
                 new CatalogRebuild(store, "l1", sites.cluster.state(), findings)
                         .into(sites.local.catalog(), _ -> true, _ -> true);
             }
 
-            assertThat(FindingsTest.text(findings))
+            assertThat(TestFindings.text(findings))
                     .contains("was not proven whole")
                     .doesNotContain("lacks chunks");
         }
@@ -157,7 +157,7 @@ class CatalogRebuildTest {
             Piece first = sites.ofNoJob(TestCluster.CRIT, 1);
             Piece other = sites.ofNoJob(TestCluster.CRIT, 2);
             sites.local.stores(first, sites.ofNoJob(TestCluster.CRIT, 1), other).store().close();
-            Findings findings = FindingsTest.unheard();
+            Findings findings = TestFindings.unheard();
 
             try (StoreReader store = new StoreReader(sites.local.folder())) {
                 new CatalogRebuild(store, "l1", sites.cluster.state(), findings)
@@ -172,7 +172,7 @@ class CatalogRebuildTest {
                     .extracting(piece -> piece.row().header())
                     .containsExactlyInAnyOrder(first.row().header(), other.row().header());
             assertThat(findings.isClean()).isTrue();
-            assertThat(FindingsTest.text(findings))
+            assertThat(TestFindings.text(findings))
                     .contains("piece " + first.row().piece() + " of client crit");
         }
     }
@@ -181,7 +181,7 @@ class CatalogRebuildTest {
     void aClientWhoseTimeIsOverGetsItsRowsAndIsNamed() throws Exception {
         try (RealSites sites = new RealSites(temp)) {
             sites.local.stores(sites.ofNoJob(TestCluster.CRIT, 1)).store().close();
-            Findings findings = FindingsTest.unheard();
+            Findings findings = TestFindings.unheard();
 
             try (StoreReader store = new StoreReader(sites.local.folder())) {
                 var rebuild = new CatalogRebuild(store, "l1", sites.cluster.state(), findings);
@@ -190,7 +190,7 @@ class CatalogRebuildTest {
                 assertThat(rebuild.hasAllAwaited()).isFalse();
             }
 
-            assertThat(FindingsTest.text(findings)).contains("takes long: crit", "got 1 rows");
+            assertThat(TestFindings.text(findings)).contains("takes long: crit", "got 1 rows");
         }
     }
 }

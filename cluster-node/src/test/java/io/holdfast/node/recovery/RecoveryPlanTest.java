@@ -3,7 +3,7 @@ package io.holdfast.node.recovery;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import io.holdfast.node.record.TestCluster;
+import io.holdfast.node.state.TestCluster;
 import io.holdfast.replication.ship.ShipReport;
 import io.holdfast.replication.site.MachineReport;
 import io.holdfast.replication.site.SiteDescription;

@@ -17,7 +17,7 @@ import io.holdfast.node.init.ClusterInit;
 import io.holdfast.node.init.DomainSecret;
 import io.holdfast.node.init.SeedFile;
 import io.holdfast.node.jobs.JobPlanner;
-import io.holdfast.node.record.RecordView;
+import io.holdfast.node.state.RecordView;
 import io.holdfast.node.stores.RecordCopier;
 import io.holdfast.replication.state.Applied;
 import io.holdfast.replication.state.ClusterState;

@@ -4,8 +4,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.holdfast.modeswitch.SiteAck;
 import io.holdfast.modeswitch.SiteAckBook;
-import io.holdfast.node.record.TestCluster;
 import io.holdfast.node.site.Membership;
+import io.holdfast.node.state.TestCluster;
 import io.holdfast.replication.raft.Member;
 import io.holdfast.replication.ship.ShipReport;
 import io.holdfast.replication.site.MachineReport;

@@ -2,14 +2,14 @@ package io.holdfast.node.server;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.holdfast.agent.tls.PeerIdentity;
-import io.holdfast.agent.tls.TlsMaterial;
 import io.holdfast.node.api.PeopleApi;
 import io.holdfast.node.cli.HoldfastCommand;
 import io.holdfast.node.client.ApiJson;
 import io.holdfast.node.config.NodeConfig;
-import io.holdfast.node.people.MockProvider;
-import io.holdfast.node.people.Phone;
+import io.holdfast.node.signin.MockProvider;
+import io.holdfast.node.signin.Phone;
+import io.holdfast.transport.tls.PeerIdentity;
+import io.holdfast.transport.tls.TlsMaterial;
 import java.io.IOException;
 import java.io.PrintWriter;
 import java.io.StringWriter;

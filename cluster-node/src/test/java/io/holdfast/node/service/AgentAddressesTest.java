@@ -3,7 +3,7 @@ package io.holdfast.node.service;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.holdfast.node.api.ResourceView;
-import io.holdfast.node.record.TestCluster;
+import io.holdfast.node.state.TestCluster;
 import io.holdfast.replication.state.ClusterState;
 import io.holdfast.standard.Resource;
 import java.util.Optional;

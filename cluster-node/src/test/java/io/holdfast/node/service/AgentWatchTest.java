@@ -3,7 +3,7 @@ package io.holdfast.node.service;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.holdfast.node.api.StatusView;
-import io.holdfast.node.record.TestCluster;
+import io.holdfast.node.state.TestCluster;
 import io.holdfast.node.view.Needs;
 import io.holdfast.standard.Endpoint;
 import io.holdfast.standard.Epoch;

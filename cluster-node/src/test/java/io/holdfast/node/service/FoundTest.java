@@ -12,7 +12,7 @@ import io.holdfast.node.api.FindApi;
 import io.holdfast.node.api.FoundView;
 import io.holdfast.node.api.FoundView.Cause;
 import io.holdfast.node.api.Moment;
-import io.holdfast.node.record.TestCluster;
+import io.holdfast.node.state.TestCluster;
 import io.holdfast.replication.state.JobRecord;
 import io.holdfast.standard.CatalogRecord;
 import java.util.List;

@@ -2,7 +2,7 @@ package io.holdfast.node.service;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.holdfast.node.record.TestCluster;
+import io.holdfast.node.state.TestCluster;
 import io.holdfast.replication.state.JobRecord;
 import io.holdfast.standard.Epoch;
 import io.holdfast.standard.Site;

@@ -2,7 +2,7 @@ package io.holdfast.node.service;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
-import io.holdfast.agent.AgentKeys;
+import io.holdfast.agent.config.AgentKeys;
 import io.holdfast.chunk.ClientKeys;
 import io.holdfast.chunk.FileAttributes;
 import io.holdfast.chunk.ManifestEntry;

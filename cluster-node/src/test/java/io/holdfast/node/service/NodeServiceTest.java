@@ -3,8 +3,8 @@ package io.holdfast.node.service;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.holdfast.agent.proto.v1.ErrorDetail;
-import io.holdfast.agent.wire.RemoteException;
 import io.holdfast.node.api.ApiException;
+import io.holdfast.transport.wire.RemoteException;
 import org.junit.jupiter.api.Test;
 
 class NodeServiceTest {

@@ -2,8 +2,8 @@ package io.holdfast.node.service;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.holdfast.node.record.RecordView;
-import io.holdfast.node.record.TestCluster;
+import io.holdfast.node.state.RecordView;
+import io.holdfast.node.state.TestCluster;
 import io.holdfast.standard.DeviceResource;
 import io.holdfast.standard.Endpoint;
 import io.holdfast.standard.PoolMap;

@@ -2,19 +2,19 @@ package io.holdfast.node.service;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.holdfast.agent.tls.TlsMaterial;
 import io.holdfast.node.api.JobView;
 import io.holdfast.node.api.Moment;
 import io.holdfast.node.api.OwnerApi;
 import io.holdfast.node.api.OwnerApi.Certification;
 import io.holdfast.node.init.Seal;
-import io.holdfast.node.record.ClusterRecord;
-import io.holdfast.node.record.TestCluster;
 import io.holdfast.node.rest.TestPki;
-import io.holdfast.node.rest.TlsIdentity;
+import io.holdfast.node.state.ClusterRecord;
+import io.holdfast.node.state.TestCluster;
 import io.holdfast.node.view.Needs;
 import io.holdfast.standard.Resource;
 import io.holdfast.standard.Uuid7;
+import io.holdfast.transport.auth.TlsIdentity;
+import io.holdfast.transport.tls.TlsMaterial;
 import java.lang.reflect.Proxy;
 import java.security.SecureRandom;
 import java.time.Duration;

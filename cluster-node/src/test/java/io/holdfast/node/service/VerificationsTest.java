@@ -4,7 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.holdfast.chunk.ChunkId;
 import io.holdfast.node.api.VerificationView;
-import io.holdfast.node.record.TestCluster;
+import io.holdfast.node.state.TestCluster;
 import io.holdfast.replication.state.Command;
 import io.holdfast.replication.state.JobRecord;
 import io.holdfast.replication.state.JobState;

@@ -2,9 +2,9 @@ package io.holdfast.agent.find;
 
 import com.google.protobuf.CodedInputStream;
 import com.google.protobuf.CodedOutputStream;
-import io.holdfast.agent.wire.Tickets;
 import io.holdfast.chunk.ChunkId;
 import io.holdfast.chunk.StoreException;
+import io.holdfast.transport.auth.Tickets;
 import java.io.IOException;
 import java.io.InputStream;
 import java.io.OutputStream;

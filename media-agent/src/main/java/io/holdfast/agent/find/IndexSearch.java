@@ -1,13 +1,14 @@
 package io.holdfast.agent.find;
 
 import com.google.protobuf.ByteString;
+import io.holdfast.agent.orders.NamePattern;
 import io.holdfast.agent.proto.v1.FindOrder;
 import io.holdfast.agent.proto.v1.FindSummary;
 import io.holdfast.agent.proto.v1.FoundPath;
 import io.holdfast.agent.proto.v1.FoundVersion;
-import io.holdfast.agent.wire.Tickets;
-import io.holdfast.agent.wire.Wire;
 import io.holdfast.chunk.ChunkId;
+import io.holdfast.transport.auth.Tickets;
+import io.holdfast.transport.wire.Wire;
 import java.io.IOException;
 import java.io.InputStream;
 import java.util.ArrayList;

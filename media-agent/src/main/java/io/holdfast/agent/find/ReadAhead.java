@@ -1,10 +1,10 @@
 package io.holdfast.agent.find;
 
 import io.holdfast.agent.piece.FrameSource;
-import io.holdfast.agent.storage.FrameSink;
 import io.holdfast.chunk.ChunkId;
 import io.holdfast.chunk.ManifestEntry;
 import io.holdfast.chunk.Reference;
+import io.holdfast.storage.client.FrameSink;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.BitSet;

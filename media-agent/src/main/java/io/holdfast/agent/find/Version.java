@@ -2,10 +2,10 @@ package io.holdfast.agent.find;
 
 import com.google.protobuf.CodedInputStream;
 import com.google.protobuf.CodedOutputStream;
-import io.holdfast.agent.wire.Tickets;
 import io.holdfast.chunk.ChunkId;
 import io.holdfast.chunk.ManifestEntry;
 import io.holdfast.chunk.Reference;
+import io.holdfast.transport.auth.Tickets;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.BitSet;

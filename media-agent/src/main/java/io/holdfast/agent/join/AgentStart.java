@@ -2,11 +2,11 @@ package io.holdfast.agent.join;
 
 import io.grpc.ConnectivityState;
 import io.grpc.ManagedChannel;
-import io.holdfast.agent.AgentConfig;
-import io.holdfast.agent.FileAccess;
-import io.holdfast.agent.tls.GrpcTls;
-import io.holdfast.agent.tls.TlsMaterial;
+import io.holdfast.agent.config.AgentConfig;
+import io.holdfast.common.FileAccess;
 import io.holdfast.standard.Endpoint;
+import io.holdfast.transport.tls.GrpcTls;
+import io.holdfast.transport.tls.TlsMaterial;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;

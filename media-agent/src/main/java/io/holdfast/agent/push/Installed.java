@@ -2,8 +2,13 @@ package io.holdfast.agent.push;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
-import io.holdfast.agent.DurableFile;
 import io.holdfast.agent.files.TreeRemoval;
+import io.holdfast.agent.packages.Attested;
+import io.holdfast.agent.packages.Manifest;
+import io.holdfast.agent.packages.PackageFile;
+import io.holdfast.agent.packages.Rollout;
+import io.holdfast.agent.packages.Trust;
+import io.holdfast.common.DurableFile;
 import io.holdfast.standard.FormatException;
 import io.holdfast.standard.Release;
 import io.holdfast.standard.Resource;

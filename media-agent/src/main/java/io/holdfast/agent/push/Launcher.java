@@ -2,6 +2,7 @@ package io.holdfast.agent.push;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
+import io.holdfast.agent.packages.Manifest;
 import io.holdfast.agent.push.Installed.Unpacked;
 import io.holdfast.standard.Release;
 import java.io.BufferedReader;

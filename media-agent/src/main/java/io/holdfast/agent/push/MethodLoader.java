@@ -2,6 +2,7 @@ package io.holdfast.agent.push;
 
 import io.holdfast.agent.MethodHost;
 import io.holdfast.agent.method.Method;
+import io.holdfast.agent.packages.Manifest;
 import io.holdfast.standard.Release;
 import java.io.IOException;
 import java.net.URL;

@@ -4,7 +4,7 @@ import io.holdfast.standard.FormatException;
 import io.holdfast.standard.Json;
 import io.holdfast.standard.JsonView;
 import io.holdfast.standard.TagRule;
-import io.holdfast.standard.text.TextFiles;
+import io.holdfast.standard.TextFiles;
 import java.io.IOException;
 import java.io.InputStream;
 import java.net.URI;

@@ -3,9 +3,10 @@ package io.holdfast.agent.settings;
 import static java.nio.file.LinkOption.NOFOLLOW_LINKS;
 
 import com.google.protobuf.ByteString;
-import io.holdfast.agent.DurableFile;
 import io.holdfast.agent.files.TreeRemoval;
+import io.holdfast.agent.orders.SettingsPieces;
 import io.holdfast.agent.proto.v1.Setting;
+import io.holdfast.common.DurableFile;
 import io.holdfast.standard.TagRule;
 import java.io.IOException;
 import java.io.InputStream;

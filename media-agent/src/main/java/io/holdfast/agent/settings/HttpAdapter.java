@@ -1,10 +1,11 @@
 package io.holdfast.agent.settings;
 
 import com.google.protobuf.ByteString;
+import io.holdfast.agent.orders.SettingsPieces;
 import io.holdfast.agent.proto.v1.Setting;
-import io.holdfast.agent.wire.RemoteException;
 import io.holdfast.standard.FormatException;
 import io.holdfast.standard.Json;
+import io.holdfast.transport.wire.RemoteException;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;
 import java.io.InputStream;

@@ -1,6 +1,7 @@
 package io.holdfast.agent.settings;
 
-import io.holdfast.agent.OneLine;
+import io.holdfast.agent.orders.GroupOrders;
+import io.holdfast.agent.orders.SettingsPieces;
 import io.holdfast.agent.piece.PieceKey;
 import io.holdfast.agent.proto.v1.Grant;
 import io.holdfast.agent.proto.v1.GroupOrder;
@@ -10,15 +11,15 @@ import io.holdfast.agent.proto.v1.Setting;
 import io.holdfast.agent.proto.v1.SettingsDocument;
 import io.holdfast.agent.proto.v1.WriteSettingsReply;
 import io.holdfast.agent.proto.v1.WriteSettingsRequest;
-import io.holdfast.agent.wire.GroupOrders;
-import io.holdfast.agent.wire.RemoteException;
-import io.holdfast.agent.wire.Wire;
 import io.holdfast.chunk.ClientKeys;
 import io.holdfast.chunk.Reference;
 import io.holdfast.chunk.WrongKey;
+import io.holdfast.common.OneLine;
 import io.holdfast.standard.CatalogRecord;
 import io.holdfast.standard.Identifier;
 import io.holdfast.standard.TagRule;
+import io.holdfast.transport.wire.RemoteException;
+import io.holdfast.transport.wire.Wire;
 import java.io.IOException;
 import java.time.Duration;
 import java.time.Instant;

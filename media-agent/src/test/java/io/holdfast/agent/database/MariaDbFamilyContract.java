@@ -5,10 +5,10 @@ import static io.holdfast.agent.database.Client.failed;
 import static io.holdfast.agent.database.MariaDb.quoted;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.holdfast.agent.AgentFixture;
 import io.holdfast.agent.database.Client.Backup;
 import io.holdfast.agent.proto.v1.LogLine;
 import io.holdfast.agent.proto.v1.Outcome;
+import io.holdfast.agent.service.AgentFixture;
 import io.holdfast.standard.Source;
 import java.io.IOException;
 import java.nio.file.Files;

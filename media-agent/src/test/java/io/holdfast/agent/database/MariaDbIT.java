@@ -5,13 +5,13 @@ import static io.holdfast.agent.database.Client.failed;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import io.holdfast.agent.TestKeys;
 import io.holdfast.agent.database.Client.Backup;
 import io.holdfast.agent.proto.v1.Outcome;
-import io.holdfast.agent.wire.Wire;
+import io.holdfast.agent.service.TestKeys;
 import io.holdfast.chunk.ChunkId;
 import io.holdfast.chunk.ClientKeys;
 import io.holdfast.chunk.Frame;
+import io.holdfast.transport.wire.Wire;
 import java.io.IOException;
 import java.security.SecureRandom;
 import java.time.Instant;

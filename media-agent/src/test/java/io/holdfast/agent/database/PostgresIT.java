@@ -5,12 +5,12 @@ import static io.holdfast.agent.database.Client.failed;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import io.holdfast.agent.AgentFixture;
 import io.holdfast.agent.database.Client.Backup;
 import io.holdfast.agent.proto.v1.CancelRequest;
 import io.holdfast.agent.proto.v1.JobOrder;
 import io.holdfast.agent.proto.v1.LogLine;
 import io.holdfast.agent.proto.v1.Outcome;
+import io.holdfast.agent.service.AgentFixture;
 import java.io.IOException;
 import java.time.Instant;
 import java.util.List;

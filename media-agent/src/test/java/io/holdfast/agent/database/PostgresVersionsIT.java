@@ -7,11 +7,11 @@ import static io.holdfast.agent.database.PgTestServer.NEWEST;
 import static io.holdfast.agent.database.PgTestServer.OLDEST;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.holdfast.agent.AgentFixture;
 import io.holdfast.agent.database.Client.Backup;
 import io.holdfast.agent.proto.v1.LogLine;
 import io.holdfast.agent.proto.v1.Outcome;
 import io.holdfast.agent.proto.v1.RestoreOrder;
+import io.holdfast.agent.service.AgentFixture;
 import java.util.List;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;

@@ -5,8 +5,8 @@ import static io.holdfast.agent.database.Client.failed;
 import static io.holdfast.agent.database.PostgresVersionsIT.warnings;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.holdfast.agent.AgentFixture;
 import io.holdfast.agent.database.Client.Backup;
+import io.holdfast.agent.service.AgentFixture;
 import java.nio.file.Path;
 import java.util.UUID;
 import java.util.stream.Stream;

@@ -6,12 +6,12 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
-import io.holdfast.agent.AgentFixture;
-import io.holdfast.agent.TestTree;
-import io.holdfast.agent.TreeDigest;
 import io.holdfast.agent.proto.v1.JobOrder;
 import io.holdfast.agent.proto.v1.Outcome;
 import io.holdfast.agent.proto.v1.RestoreOrder;
+import io.holdfast.agent.service.AgentFixture;
+import io.holdfast.agent.service.TestTree;
+import io.holdfast.agent.service.TreeDigest;
 import io.holdfast.chunk.memory.MemoryChunkStore;
 import java.lang.foreign.Arena;
 import java.lang.foreign.MemorySegment;

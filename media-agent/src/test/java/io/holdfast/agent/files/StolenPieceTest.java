@@ -2,10 +2,10 @@ package io.holdfast.agent.files;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.holdfast.agent.AgentFixture;
 import io.holdfast.agent.proto.v1.JobOrder;
 import io.holdfast.agent.proto.v1.Outcome;
 import io.holdfast.agent.proto.v1.RestoreOrder;
+import io.holdfast.agent.service.AgentFixture;
 import io.holdfast.chunk.memory.MemoryChunkStore;
 import io.holdfast.standard.CatalogRecord;
 import java.io.IOException;

@@ -5,10 +5,15 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 import com.google.protobuf.ByteString;
-import io.holdfast.agent.AgentFixture;
-import io.holdfast.agent.TestTree;
 import io.holdfast.agent.files.VolumeMethod;
-import io.holdfast.agent.join.Token;
+import io.holdfast.agent.packages.Attested;
+import io.holdfast.agent.packages.Manifest;
+import io.holdfast.agent.packages.PackageFile;
+import io.holdfast.agent.packages.PackageFolder;
+import io.holdfast.agent.packages.Rollout;
+import io.holdfast.agent.packages.Statement;
+import io.holdfast.agent.packages.Trust;
+import io.holdfast.agent.packages.VendorKeys;
 import io.holdfast.agent.proto.v1.JobOrder;
 import io.holdfast.agent.proto.v1.LogLine;
 import io.holdfast.agent.proto.v1.Method;
@@ -17,14 +22,19 @@ import io.holdfast.agent.proto.v1.PushReply;
 import io.holdfast.agent.proto.v1.PushRequest;
 import io.holdfast.agent.proto.v1.QueryReply;
 import io.holdfast.agent.proto.v1.QueryRequest;
-import io.holdfast.agent.tls.TestPki;
-import io.holdfast.agent.tls.TlsMaterial;
+import io.holdfast.agent.service.AgentFixture;
+import io.holdfast.agent.service.TestTree;
 import io.holdfast.chunk.memory.MemoryChunkStore;
 import io.holdfast.standard.Release;
+import io.holdfast.transport.join.Token;
+import io.holdfast.transport.tls.TestPki;
+import io.holdfast.transport.tls.TlsMaterial;
 import java.io.IOException;
 import java.io.InputStream;
 import java.io.OutputStream;
 import java.net.Socket;
+import java.nio.file.FileSystem;
+import java.nio.file.FileSystems;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.attribute.PosixFilePermissions;
@@ -81,7 +91,7 @@ class PushTest {
                 source.resolve("plan"), PosixFilePermissions.fromString("rw-r-----"));
         assertThat(ask("tar").getPresent()).isFalse();
 
-        install(pack(PackageFileTest.EXAMPLE, acme));
+        install(pack(Path.of("examples/tar"), acme));
         assertThat(ask("tar").getVersion()).isEqualTo("1.0");
 
         JobOrder order = backup("tar,exclude:*.tmp", source);
@@ -160,7 +170,7 @@ class PushTest {
     @Test
     void whatNoTrustedKeyHasSignedOrRunsElsewhereIsRefusedWhoeverHasAddedIt() throws Exception {
         say(trust(acme));
-        Packed forged = pack(PackageFileTest.EXAMPLE, VendorKeys.generate());
+        Packed forged = pack(Path.of("examples/tar"), VendorKeys.generate());
         say(forAll(forged));
         assertRefused(forged, "no trusted key of vendor acme");
 
@@ -374,7 +384,7 @@ class PushTest {
             }
             tries("write", () -> Files.createFile(Path.of(location, "new")));
             tries("take memory", () -> new byte[300 << 20]);
-            tries("see the agent", () -> Class.forName("io.holdfast.agent.push.Trust"));
+            tries("see the agent", () -> Class.forName("io.holdfast.agent.packages.Trust"));
             Files.copy(Path.of(location, "plan"), stream);
         }
 
@@ -444,9 +454,17 @@ class PushTest {
         assertThat(ask("files").getVersion()).as("the one that is built in").isEqualTo("test");
     }
 
-    /** The classes of a class's package whose names begin so, from a folder of classes. */
+    /** The classes of a class's package whose names begin so. */
     private static void jar(Path jar, Class<?> one, String beginning) throws Exception {
-        Path classes = Path.of(one.getProtectionDomain().getCodeSource().getLocation().toURI());
+        Path place = Path.of(one.getProtectionDomain().getCodeSource().getLocation().toURI());
+        try (FileSystem archive =
+                Files.isDirectory(place) ? null : FileSystems.newFileSystem(place)) {
+            jar(jar, archive == null ? place : archive.getPath("/"), one, beginning);
+        }
+    }
+
+    private static void jar(Path jar, Path classes, Class<?> one, String beginning)
+            throws IOException {
         try (ZipOutputStream zip = new ZipOutputStream(Files.newOutputStream(jar));
                 Stream<Path> files =
                         Files.list(classes.resolve(one.getPackageName().replace('.', '/')))) {

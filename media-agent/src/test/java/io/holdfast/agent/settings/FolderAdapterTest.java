@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import com.google.protobuf.ByteString;
+import io.holdfast.agent.orders.SettingsPieces;
 import io.holdfast.agent.proto.v1.Setting;
 import java.io.IOException;
 import java.nio.file.Files;

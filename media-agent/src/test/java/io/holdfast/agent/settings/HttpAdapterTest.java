@@ -4,9 +4,10 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import com.sun.net.httpserver.HttpServer;
+import io.holdfast.agent.orders.SettingsPieces;
 import io.holdfast.agent.proto.v1.Setting;
-import io.holdfast.agent.wire.RemoteException;
 import io.holdfast.standard.Json;
+import io.holdfast.transport.wire.RemoteException;
 import java.io.IOException;
 import java.net.InetSocketAddress;
 import java.nio.charset.StandardCharsets;

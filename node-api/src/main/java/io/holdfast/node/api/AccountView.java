@@ -26,6 +26,10 @@ public record AccountView(
         @Nullable String problem,
         String by,
         String chain) {
+
+    /** The fewest characters of a password. */
+    public static final int SHORTEST_PASSWORD = 12;
+
     /** What opens an account. */
     public enum Way {
         /** A link, once, at which a password is chosen. */

@@ -1,9 +1,9 @@
 package io.holdfast.portal.ledger;
 
 import com.google.common.base.Throwables;
+import io.holdfast.common.config.PortalConfig;
 import io.holdfast.node.api.FeedApi;
-import io.holdfast.node.config.PortalConfig;
-import io.holdfast.standard.text.TextFiles;
+import io.holdfast.standard.TextFiles;
 import io.micronaut.context.ApplicationContext;
 import io.micronaut.data.connection.jdbc.advice.DelegatingDataSource;
 import io.micronaut.transaction.SynchronousTransactionManager;

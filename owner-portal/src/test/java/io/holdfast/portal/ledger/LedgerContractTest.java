@@ -4,8 +4,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.assertj.core.api.Assertions.tuple;
 
+import io.holdfast.common.config.PortalConfig;
 import io.holdfast.node.api.FeedApi;
-import io.holdfast.node.config.PortalConfig;
 import io.holdfast.standard.Endpoint;
 import java.nio.file.Path;
 import java.time.Duration;

@@ -2,7 +2,7 @@ package io.holdfast.portal.ledger;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.holdfast.node.config.PortalConfig;
+import io.holdfast.common.config.PortalConfig;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.net.ServerSocket;

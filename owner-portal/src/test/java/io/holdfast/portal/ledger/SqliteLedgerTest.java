@@ -1,6 +1,6 @@
 package io.holdfast.portal.ledger;
 
-import io.holdfast.node.config.PortalConfig;
+import io.holdfast.common.config.PortalConfig;
 import java.nio.file.Path;
 import java.util.Optional;
 import org.junit.jupiter.api.Tag;

@@ -1,20 +1,20 @@
 package io.holdfast.replication.pool;
 
 import io.holdfast.agent.piece.Pace;
-import io.holdfast.agent.storage.Answers;
-import io.holdfast.agent.wire.RemoteException;
 import io.holdfast.chunk.ChunkId;
 import io.holdfast.chunk.ChunkStore;
-import io.holdfast.chunk.CollectedStore;
+import io.holdfast.chunk.EndedJobs;
+import io.holdfast.chunk.FrameSet;
 import io.holdfast.chunk.Mender;
 import io.holdfast.chunk.PieceHeader;
 import io.holdfast.chunk.Pooling;
-import io.holdfast.chunk.gc.EndedJobs;
-import io.holdfast.chunk.gc.FrameSet;
+import io.holdfast.chunk.gc.CollectedStore;
 import io.holdfast.replication.ship.OtherStore;
 import io.holdfast.replication.ship.ShipOptions;
 import io.holdfast.standard.PoolMap;
 import io.holdfast.standard.PoolResource;
+import io.holdfast.storage.client.Answers;
+import io.holdfast.transport.wire.RemoteException;
 import java.io.IOException;
 import java.io.InterruptedIOException;
 import java.time.Duration;

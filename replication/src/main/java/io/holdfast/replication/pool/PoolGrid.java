@@ -1,9 +1,9 @@
 package io.holdfast.replication.pool;
 
 import com.google.protobuf.InvalidProtocolBufferException;
-import io.holdfast.agent.grid.Grid;
 import io.holdfast.agent.proto.v1.StandingReply;
 import io.holdfast.standard.PoolResource;
+import io.holdfast.storage.grid.Grid;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.HashMap;

@@ -2,9 +2,9 @@ package io.holdfast.replication.pool;
 
 import io.holdfast.chunk.ChunkId;
 import io.holdfast.chunk.ChunkStore;
+import io.holdfast.chunk.EndedJobs;
 import io.holdfast.chunk.Mender;
 import io.holdfast.chunk.PieceHeader;
-import io.holdfast.chunk.gc.EndedJobs;
 import io.holdfast.standard.CatalogRecord;
 import io.holdfast.standard.FormatException;
 import io.holdfast.standard.PolicyResource;

@@ -1,11 +1,11 @@
 package io.holdfast.replication.pool;
 
-import io.holdfast.agent.storage.Answers;
 import io.holdfast.chunk.ChunkId;
 import io.holdfast.chunk.ChunkStore;
 import io.holdfast.chunk.Frame;
 import io.holdfast.chunk.LogPosition;
 import io.holdfast.chunk.Mender;
+import io.holdfast.storage.client.Answers;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.util.LinkedHashSet;

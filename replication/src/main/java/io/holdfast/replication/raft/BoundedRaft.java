@@ -1,9 +1,9 @@
 package io.holdfast.replication.raft;
 
-import io.holdfast.agent.tls.ConnectionLimiter;
-import io.holdfast.agent.tls.GrpcTls;
-import io.holdfast.agent.tls.HandshakeMeter;
-import io.holdfast.agent.tls.PeerIdentity;
+import io.holdfast.transport.tls.ConnectionLimiter;
+import io.holdfast.transport.tls.GrpcTls;
+import io.holdfast.transport.tls.HandshakeMeter;
+import io.holdfast.transport.tls.PeerIdentity;
 import javax.net.ssl.SSLException;
 import org.apache.ratis.grpc.GrpcTlsConfig;
 import org.apache.ratis.thirdparty.io.grpc.netty.GrpcHttp2ConnectionHandler;

@@ -1,7 +1,7 @@
 package io.holdfast.replication.raft;
 
-import io.holdfast.agent.wire.Wire;
 import io.holdfast.standard.Endpoint;
+import io.holdfast.transport.wire.Wire;
 
 /** Lineages to and from {@code site.proto}. */
 public final class LineageMessages {

@@ -1,6 +1,6 @@
 package io.holdfast.replication.raft;
 
-import io.holdfast.agent.tls.TlsMaterial;
+import io.holdfast.transport.tls.TlsMaterial;
 import java.lang.reflect.Method;
 import java.time.Duration;
 import java.time.Instant;

@@ -1,7 +1,6 @@
 package io.holdfast.replication.raft;
 
 import com.google.protobuf.ByteString;
-import io.holdfast.agent.tls.TlsMaterial;
 import io.holdfast.replication.raft.ClusterStateMachine.View;
 import io.holdfast.replication.state.ClusterState;
 import io.holdfast.replication.state.Command;
@@ -12,6 +11,7 @@ import io.holdfast.replication.state.Seed;
 import io.holdfast.replication.state.Tail;
 import io.holdfast.standard.Endpoint;
 import io.holdfast.standard.Epoch;
+import io.holdfast.transport.tls.TlsMaterial;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Duration;

@@ -1,6 +1,6 @@
 package io.holdfast.replication.raft;
 
-import io.holdfast.agent.tls.ConnectionLimiter;
+import io.holdfast.transport.tls.ConnectionLimiter;
 import org.apache.ratis.thirdparty.io.grpc.netty.NettyServerBuilder;
 import org.apache.ratis.thirdparty.io.netty.channel.Channel;
 import org.apache.ratis.thirdparty.io.netty.channel.ChannelHandlerContext;

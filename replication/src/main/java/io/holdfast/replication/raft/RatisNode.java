@@ -1,7 +1,7 @@
 package io.holdfast.replication.raft;
 
-import io.holdfast.agent.tls.TlsMaterial;
 import io.holdfast.standard.Endpoint;
+import io.holdfast.transport.tls.TlsMaterial;
 import java.io.IOException;
 import java.net.InetSocketAddress;
 import java.net.ServerSocket;

@@ -1,6 +1,6 @@
 package io.holdfast.replication.raft;
 
-import io.holdfast.agent.Listening;
+import io.holdfast.common.Listening;
 import io.holdfast.standard.Endpoint;
 import java.nio.file.Path;
 import java.time.Duration;

@@ -1,7 +1,7 @@
 package io.holdfast.replication.raft;
 
-import io.holdfast.agent.tls.GrpcTls;
-import io.holdfast.agent.tls.TlsMaterial;
+import io.holdfast.transport.tls.GrpcTls;
+import io.holdfast.transport.tls.TlsMaterial;
 import java.security.cert.Certificate;
 import java.security.cert.CertificateException;
 import java.security.cert.X509Certificate;

@@ -2,7 +2,7 @@ package io.holdfast.replication.raft;
 
 import com.google.protobuf.ByteString;
 import com.google.protobuf.UnsafeByteOperations;
-import io.holdfast.agent.DurableFile;
+import io.holdfast.common.DurableFile;
 import io.holdfast.replication.state.ClusterState;
 import java.io.IOException;
 import java.nio.ByteBuffer;

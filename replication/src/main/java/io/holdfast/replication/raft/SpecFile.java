@@ -1,6 +1,6 @@
 package io.holdfast.replication.raft;
 
-import io.holdfast.agent.DurableFile;
+import io.holdfast.common.DurableFile;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;

@@ -1,9 +1,6 @@
 package io.holdfast.replication.ship;
 
 import com.google.common.collect.Lists;
-import io.holdfast.agent.storage.Storage;
-import io.holdfast.agent.storage.StorageClient;
-import io.holdfast.agent.storage.StorageSession;
 import io.holdfast.chunk.ChunkId;
 import io.holdfast.chunk.ChunkStore;
 import io.holdfast.chunk.FrameKind;
@@ -11,6 +8,9 @@ import io.holdfast.chunk.HeldWalk;
 import io.holdfast.chunk.LogPosition;
 import io.holdfast.chunk.PieceHeader;
 import io.holdfast.chunk.StoreException;
+import io.holdfast.storage.client.Storage;
+import io.holdfast.storage.client.StorageClient;
+import io.holdfast.storage.client.StorageSession;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.BitSet;

@@ -2,14 +2,14 @@ package io.holdfast.replication.ship;
 
 import io.grpc.Context;
 import io.holdfast.agent.proto.v1.ErrorDetail;
-import io.holdfast.agent.storage.StorageClient;
-import io.holdfast.agent.storage.StorageSession;
-import io.holdfast.agent.tls.PeerIdentity;
-import io.holdfast.agent.wire.RemoteException;
 import io.holdfast.chunk.ChunkId;
 import io.holdfast.chunk.ChunkStore;
 import io.holdfast.chunk.LogPosition;
 import io.holdfast.chunk.Mender;
+import io.holdfast.storage.client.StorageClient;
+import io.holdfast.storage.client.StorageSession;
+import io.holdfast.transport.tls.PeerIdentity;
+import io.holdfast.transport.wire.RemoteException;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.BitSet;

@@ -1,11 +1,11 @@
 package io.holdfast.replication.ship;
 
-import io.holdfast.agent.storage.ClientBudget;
-import io.holdfast.agent.storage.ClientBudget.Resource;
-import io.holdfast.agent.storage.ClientBudgets;
-import io.holdfast.agent.storage.FreeSpace;
-import io.holdfast.agent.storage.StorageLimits;
-import io.holdfast.agent.storage.StoreStatus;
+import io.holdfast.storage.client.StoreStatus;
+import io.holdfast.storage.service.ClientBudget;
+import io.holdfast.storage.service.ClientBudget.Resource;
+import io.holdfast.storage.service.ClientBudgets;
+import io.holdfast.storage.service.FreeSpace;
+import io.holdfast.storage.service.StorageLimits;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.UUID;

@@ -1,6 +1,6 @@
 package io.holdfast.replication.ship;
 
-import io.holdfast.agent.DurableFile;
+import io.holdfast.common.DurableFile;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;

@@ -1,7 +1,7 @@
 package io.holdfast.replication.ship;
 
-import io.holdfast.agent.DurableFile;
 import io.holdfast.chunk.LogPosition;
+import io.holdfast.common.DurableFile;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;

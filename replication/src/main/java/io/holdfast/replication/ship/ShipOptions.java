@@ -1,6 +1,6 @@
 package io.holdfast.replication.ship;
 
-import io.holdfast.agent.storage.StorageClient;
+import io.holdfast.storage.client.StorageClient;
 import java.time.Duration;
 
 /**

@@ -1,18 +1,18 @@
 package io.holdfast.replication.ship;
 
 import io.grpc.Context;
-import io.holdfast.agent.storage.PoolClient;
-import io.holdfast.agent.storage.Storage;
-import io.holdfast.agent.storage.StorageClient;
-import io.holdfast.agent.storage.StorageSession;
-import io.holdfast.agent.storage.StoreStatus;
-import io.holdfast.agent.wire.RemoteException;
 import io.holdfast.chunk.ChunkId;
 import io.holdfast.chunk.ChunkStore;
 import io.holdfast.chunk.FrameKind;
 import io.holdfast.chunk.LogPosition;
 import io.holdfast.chunk.PieceHeader;
 import io.holdfast.standard.Epoch;
+import io.holdfast.storage.client.PoolClient;
+import io.holdfast.storage.client.Storage;
+import io.holdfast.storage.client.StorageClient;
+import io.holdfast.storage.client.StorageSession;
+import io.holdfast.storage.client.StoreStatus;
+import io.holdfast.transport.wire.RemoteException;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Duration;

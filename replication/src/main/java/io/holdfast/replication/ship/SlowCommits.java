@@ -1,10 +1,10 @@
 package io.holdfast.replication.ship;
 
 import io.grpc.Context;
-import io.holdfast.agent.storage.StorageSession;
-import io.holdfast.agent.wire.RemoteException;
 import io.holdfast.chunk.ChunkId;
 import io.holdfast.chunk.PieceHeader;
+import io.holdfast.storage.client.StorageSession;
+import io.holdfast.transport.wire.RemoteException;
 import java.io.IOException;
 import java.io.InterruptedIOException;
 import java.time.Duration;

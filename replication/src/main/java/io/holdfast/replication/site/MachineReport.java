@@ -1,8 +1,8 @@
 package io.holdfast.replication.site;
 
-import io.holdfast.agent.AlarmKeeper.Alarm;
-import io.holdfast.agent.storage.ClientBudgets.Sender;
-import io.holdfast.agent.tls.HandshakeLimiter.Flood;
+import io.holdfast.common.AlarmKeeper.Alarm;
+import io.holdfast.storage.service.ClientBudgets.Sender;
+import io.holdfast.transport.tls.HandshakeLimiter.Flood;
 import java.util.List;
 import java.util.Optional;
 

@@ -1,7 +1,5 @@
 package io.holdfast.replication.site;
 
-import io.holdfast.agent.epoch.EpochGuard;
-import io.holdfast.agent.epoch.StaleEpochException;
 import io.holdfast.modeswitch.SiteAck;
 import io.holdfast.replication.raft.LineageSpec;
 import io.holdfast.replication.raft.RaftHost;
@@ -14,6 +12,8 @@ import io.holdfast.replication.state.JobRecord;
 import io.holdfast.replication.state.Reply;
 import io.holdfast.replication.state.Tail;
 import io.holdfast.standard.Epoch;
+import io.holdfast.transport.epoch.EpochGuard;
+import io.holdfast.transport.epoch.StaleEpochException;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;

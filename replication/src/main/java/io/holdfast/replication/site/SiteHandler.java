@@ -1,6 +1,5 @@
 package io.holdfast.replication.site;
 
-import io.holdfast.agent.epoch.StaleEpochException;
 import io.holdfast.modeswitch.SiteAck;
 import io.holdfast.modeswitch.SiteAckBook;
 import io.holdfast.replication.raft.LineageSpec;
@@ -8,6 +7,7 @@ import io.holdfast.replication.state.Entry;
 import io.holdfast.replication.state.JobRecord;
 import io.holdfast.replication.state.Tail;
 import io.holdfast.standard.Epoch;
+import io.holdfast.transport.epoch.StaleEpochException;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.List;

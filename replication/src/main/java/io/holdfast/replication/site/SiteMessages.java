@@ -1,10 +1,7 @@
 package io.holdfast.replication.site;
 
 import com.google.protobuf.ByteString;
-import io.holdfast.agent.AlarmKeeper.Alarm;
-import io.holdfast.agent.storage.ClientBudgets;
-import io.holdfast.agent.tls.HandshakeLimiter.Flood;
-import io.holdfast.agent.wire.Wire;
+import io.holdfast.common.AlarmKeeper.Alarm;
 import io.holdfast.modeswitch.SiteAck;
 import io.holdfast.replication.proto.site.v1.Bucket;
 import io.holdfast.replication.proto.site.v1.CatchUp;
@@ -25,6 +22,9 @@ import io.holdfast.replication.state.Tail;
 import io.holdfast.standard.Epoch;
 import io.holdfast.standard.FormatException;
 import io.holdfast.standard.Site;
+import io.holdfast.storage.service.ClientBudgets;
+import io.holdfast.transport.tls.HandshakeLimiter.Flood;
+import io.holdfast.transport.wire.Wire;
 import java.time.Instant;
 import java.time.temporal.ChronoUnit;
 import java.util.ArrayList;

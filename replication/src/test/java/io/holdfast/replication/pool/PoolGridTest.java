@@ -2,10 +2,10 @@ package io.holdfast.replication.pool;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.holdfast.agent.grid.Grid;
 import io.holdfast.standard.Endpoint;
 import io.holdfast.standard.PoolMap;
 import io.holdfast.standard.PoolResource;
+import io.holdfast.storage.grid.Grid;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.Arrays;

@@ -2,8 +2,6 @@ package io.holdfast.replication.pool;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.holdfast.agent.storage.PoolClient;
-import io.holdfast.agent.tls.PeerIdentity;
 import io.holdfast.chunk.ChunkId;
 import io.holdfast.chunk.Frame;
 import io.holdfast.chunk.PieceHeader;
@@ -13,6 +11,8 @@ import io.holdfast.replication.ship.ShipOptions;
 import io.holdfast.replication.ship.Shipper;
 import io.holdfast.replication.ship.TestFrames;
 import io.holdfast.standard.PoolMap;
+import io.holdfast.storage.client.PoolClient;
+import io.holdfast.transport.tls.PeerIdentity;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;

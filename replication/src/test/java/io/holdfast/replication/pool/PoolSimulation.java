@@ -1,19 +1,19 @@
 package io.holdfast.replication.pool;
 
 import io.grpc.Context;
-import io.holdfast.agent.storage.PoolClient;
-import io.holdfast.agent.storage.Storage;
-import io.holdfast.agent.storage.StorageClient;
-import io.holdfast.agent.storage.StorageSession;
 import io.holdfast.chunk.ChunkId;
 import io.holdfast.chunk.ChunkStore;
+import io.holdfast.chunk.EndedJobs;
 import io.holdfast.chunk.LogPosition;
 import io.holdfast.chunk.Mender;
-import io.holdfast.chunk.gc.EndedJobs;
 import io.holdfast.chunk.gc.GcEffect;
 import io.holdfast.chunk.gc.GcEvent;
 import io.holdfast.standard.PoolMap;
 import io.holdfast.standard.PoolResource;
+import io.holdfast.storage.client.PoolClient;
+import io.holdfast.storage.client.Storage;
+import io.holdfast.storage.client.StorageClient;
+import io.holdfast.storage.client.StorageSession;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.file.Files;

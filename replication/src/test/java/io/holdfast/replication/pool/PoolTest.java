@@ -3,8 +3,6 @@ package io.holdfast.replication.pool;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import io.holdfast.agent.storage.PoolClient;
-import io.holdfast.agent.tls.PeerIdentity;
 import io.holdfast.chunk.ChunkId;
 import io.holdfast.chunk.ChunkStore;
 import io.holdfast.chunk.Frame;
@@ -13,6 +11,8 @@ import io.holdfast.chunk.gc.GcEffect;
 import io.holdfast.replication.ship.TestFrames;
 import io.holdfast.standard.PoolMap;
 import io.holdfast.standard.PoolResource;
+import io.holdfast.storage.client.PoolClient;
+import io.holdfast.transport.tls.PeerIdentity;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.ArrayList;

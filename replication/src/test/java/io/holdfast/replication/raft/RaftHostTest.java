@@ -4,8 +4,6 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import com.google.protobuf.ByteString;
-import io.holdfast.agent.tls.Revocations;
-import io.holdfast.agent.wire.RemoteException;
 import io.holdfast.modeswitch.ChangeKind;
 import io.holdfast.replication.site.ProtectionWatch;
 import io.holdfast.replication.site.Recovered;
@@ -25,6 +23,8 @@ import io.holdfast.replication.state.Tail;
 import io.holdfast.standard.Epoch;
 import io.holdfast.standard.Resource;
 import io.holdfast.standard.Site;
+import io.holdfast.transport.tls.Revocations;
+import io.holdfast.transport.wire.RemoteException;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.net.Socket;
@@ -170,7 +170,7 @@ class RaftHostTest {
         // members that are no nodes are not served
         assertThatThrownBy(() ->
                         new io.holdfast.replication.site.SiteClient(
-                                        io.holdfast.agent.tls.GrpcTls.channel(
+                                        io.holdfast.transport.tls.GrpcTls.channel(
                                                 l1.siteAddress,
                                                 TestNode.tls("agent", "a1"),
                                                 java.util.Set.of("node")),

@@ -1,11 +1,5 @@
 package io.holdfast.replication.raft;
 
-import io.holdfast.agent.epoch.EpochGuard;
-import io.holdfast.agent.pki.CertificateAuthority;
-import io.holdfast.agent.tls.ChannelCache;
-import io.holdfast.agent.tls.GrpcServerHost;
-import io.holdfast.agent.tls.PeerIdentity;
-import io.holdfast.agent.tls.TlsMaterial;
 import io.holdfast.modeswitch.SiteAckBook;
 import io.holdfast.replication.ship.ShipReport;
 import io.holdfast.replication.site.MachineReport;
@@ -19,6 +13,12 @@ import io.holdfast.replication.state.ClusterState;
 import io.holdfast.standard.Endpoint;
 import io.holdfast.standard.Epoch;
 import io.holdfast.standard.Site;
+import io.holdfast.transport.auth.CertificateAuthority;
+import io.holdfast.transport.epoch.EpochGuard;
+import io.holdfast.transport.tls.ChannelCache;
+import io.holdfast.transport.tls.GrpcServerHost;
+import io.holdfast.transport.tls.PeerIdentity;
+import io.holdfast.transport.tls.TlsMaterial;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;

@@ -2,8 +2,8 @@ package io.holdfast.replication.ship;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.holdfast.agent.storage.StoreStatus;
 import io.holdfast.chunk.LogPosition;
+import io.holdfast.storage.client.StoreStatus;
 import java.time.Duration;
 import java.util.UUID;
 import org.junit.jupiter.api.Test;

@@ -3,10 +3,10 @@ package io.holdfast.replication.ship;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.holdfast.agent.proto.v1.ErrorDetail;
-import io.holdfast.agent.storage.StorageSession;
-import io.holdfast.agent.wire.Errors;
-import io.holdfast.agent.wire.RemoteException;
 import io.holdfast.chunk.PieceHeader;
+import io.holdfast.storage.client.StorageSession;
+import io.holdfast.transport.wire.Errors;
+import io.holdfast.transport.wire.RemoteException;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.List;

@@ -2,14 +2,14 @@ package io.holdfast.replication.site;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.holdfast.agent.AlarmKeeper.Alarm;
-import io.holdfast.agent.storage.ClientBudgets;
-import io.holdfast.agent.tls.HandshakeLimiter.Flood;
+import io.holdfast.common.AlarmKeeper.Alarm;
 import io.holdfast.replication.proto.site.v1.DescribeReply;
 import io.holdfast.replication.ship.ShipReport;
 import io.holdfast.replication.ship.ShipStatus;
 import io.holdfast.standard.Epoch;
 import io.holdfast.standard.Site;
+import io.holdfast.storage.service.ClientBudgets;
+import io.holdfast.transport.tls.HandshakeLimiter.Flood;
 import java.time.Instant;
 import java.util.List;
 import java.util.Optional;

@@ -1,0 +1,256 @@
+package io.holdfast.node.cli;
+
+import io.holdfast.chunk.KeySlot;
+import io.holdfast.node.api.AlertApi;
+import io.holdfast.node.api.CertificateView;
+import io.holdfast.node.api.ResourceView;
+import io.holdfast.node.init.AlertSecret;
+import io.holdfast.node.resourcefile.Kind;
+import io.holdfast.node.resourcefile.RecordPlan;
+import io.holdfast.standard.AlertResource;
+import io.holdfast.standard.Resource;
+import io.holdfast.standard.TextFiles;
+import io.holdfast.transport.pki.Pem;
+import io.holdfast.transport.tls.PeerIdentity;
+import java.io.IOException;
+import java.io.InputStream;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.security.PublicKey;
+import java.security.SecureRandom;
+import java.security.cert.CertificateException;
+import java.security.cert.X509Certificate;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.TreeMap;
+import org.jspecify.annotations.Nullable;
+import picocli.CommandLine.Command;
+import picocli.CommandLine.Option;
+import picocli.CommandLine.Parameters;
+
+/** Alerts. {@link RecordCommands} has what all resources have; here is what is theirs alone. */
+@Command(
+        name = "alert",
+        subcommands = {AlertCommand.Listing.class, AlertCommand.Trial.class},
+        footer = {"", "Example: holdfast alert add chat --via slack --secret-file url.txt"})
+final class AlertCommand {
+    private static List<ResourceView> all(ClusterClient cluster) {
+        return cluster.read(api -> api.resources(Resource.Type.ALERT.word()));
+    }
+
+    /** Lists them. */
+    @Command(
+            name = "list",
+            description = "List the alerts. One that cannot be sent stands in 'status'.",
+            footer = {"", "Example: holdfast alert list"})
+    static final class Listing extends ApiCommand {
+        @Override
+        int run(ClusterClient cluster, Output output) {
+            List<ResourceView> all = all(cluster);
+            Text.Table table =
+                    new Text.Table("ALERT", "VIA", "TO", "SEVERITY", "OWNER", "GROUP", "SECRET");
+            for (ResourceView view : all) {
+                AlertResource alert = AlertResource.of(view.toResource());
+                table.row(
+                        alert.name(),
+                        AlertResource.word(alert.via()),
+                        alert.mail()
+                                .map(m -> String.join(", ", m.to()))
+                                .or(alert::program)
+                                .orElse("-"),
+                        AlertResource.word(alert.severity()),
+                        alert.owner().orElse("-"),
+                        alert.group().orElse("-"),
+                        AlertSecret.isMissing(view.toResource())
+                                ? "MISSING"
+                                : alert.needsSecret() ? "sealed" : "-");
+            }
+            output.result(
+                    all,
+                    table.isEmpty()
+                            ? "None yet: nobody is told. See: holdfast alert add --help"
+                            : table.toString());
+            return ExitCode.DONE;
+        }
+    }
+
+    /** Sends a test. */
+    @Command(
+            name = "test",
+            description =
+                    "Have every node send a test: each may be the one that is left to tell. Ends with 1 when one cannot.",
+            footer = {"", "Example: holdfast alert test ops"})
+    static final class Trial extends ApiCommand {
+        @Parameters(arity = "0..1", paramLabel = "NAME", description = "The alert. Default: all.")
+        private @Nullable String name;
+
+        @Override
+        int run(ClusterClient cluster, Output output) {
+            List<String> names =
+                    name != null
+                            ? List.of(name)
+                            : all(cluster).stream().map(ResourceView::name).toList();
+            if (names.isEmpty()) {
+                throw new Problem(
+                        ExitCode.FAILED,
+                        "There is no alert: nobody is told.",
+                        "See: holdfast alert add --help");
+            }
+            List<AlertApi.AlertTried> tried = new ArrayList<>();
+            try (Output.Progress progress = output.progress()) {
+                for (String alert : names) {
+                    progress.show("Each node sends alert " + alert + " ...");
+                    tried.addAll(
+                            cluster.write(api -> api.testAlert(new AlertApi.AlertTrial(alert))));
+                }
+            }
+            Text.Table table = new Text.Table("ALERT", "NODE", "TEST");
+            tried.forEach(t ->
+                    table.row(
+                            t.alert(),
+                            t.node(),
+                            t.problem() == null ? "sent" : "FAILED: " + t.problem()));
+            output.result(tried, table.toString());
+            return tried.stream().allMatch(t -> t.problem() == null)
+                    ? ExitCode.DONE
+                    : ExitCode.FAILED;
+        }
+    }
+
+    /** What is left to do after an alert was written. */
+    static List<String> toDo(ResourceView alert) {
+        return List.of(
+                AlertSecret.isMissing(alert.toResource())
+                        ? "Alert "
+                                + alert.name()
+                                + " tells nobody until it has its password or URL: "
+                                + AlertSecret.advice(alert.name())
+                        : "Try it: holdfast alert test " + alert.name());
+    }
+
+    /** The secret that {@code add} and {@code set} take. It leaves this process sealed. */
+    static final class Secret {
+        @Option(
+                names = "--secret-file",
+                paramLabel = "FILE",
+                description =
+                        "Has the password of the mail's user, or the URL of the webhook; may be /dev/stdin. Without, it is asked for.")
+        private @Nullable Path file;
+
+        boolean isGiven() {
+            return file != null;
+        }
+
+        /** The same change, with a secret where one is given or needed. */
+        RecordPlan.Change into(RecordPlan.Change change, ClusterClient cluster, Output output)
+                throws IOException {
+            Resource resource = change.resource().toResource();
+            AlertResource alert = AlertResource.of(resource);
+            alert.owner()
+                    .filter(owner ->
+                            cluster.read(api -> api.resources(Resource.Type.CLIENT.word())).stream()
+                                    .noneMatch(c -> owner.equals(c.info().get("owner"))))
+                    .ifPresent(owner ->
+                            output.note(
+                                    "No client has the owner '"
+                                            + owner
+                                            + "' yet: until one has, this alert tells nothing."));
+            if (!isGiven() && !AlertSecret.isMissing(resource)) {
+                return change;
+            }
+            if (!alert.needsSecret()) {
+                throw new Problem(
+                        ExitCode.USAGE,
+                        "Alert " + alert.name() + " has no use for a secret; nothing was changed.",
+                        "A password goes with --user.");
+            }
+            Resource sealed =
+                    AlertSecret.seal(
+                            resource,
+                            read(alert),
+                            keys(cluster, output, alert.name()),
+                            new SecureRandom());
+            List<RecordPlan.Difference> fields = new ArrayList<>(change.fields());
+            fields.add(
+                    new RecordPlan.Difference(
+                            "secret",
+                            AlertSecret.isMissing(resource) ? "" : "the old one",
+                            "sealed"));
+            return new RecordPlan.Change(
+                    change.verb(),
+                    Kind.ALERT,
+                    ResourceView.of(sealed, change.resource().version()),
+                    fields);
+        }
+
+        private String read(AlertResource alert) throws IOException {
+            String what =
+                    alert.mail()
+                            .map(m ->
+                                    m.oauth().isPresent()
+                                            ? "client secret"
+                                            : "password at " + m.smtp())
+                            .orElse("URL");
+            if (file == null) {
+                return Terminal.find()
+                        .flatMap(t -> Optional.ofNullable(t.readPassword("The " + what + ": ")))
+                        .map(String::new)
+                        .orElseThrow(() ->
+                                new Problem(
+                                        ExitCode.USAGE,
+                                        "Alert "
+                                                + alert.name()
+                                                + " needs its "
+                                                + what
+                                                + "; nothing was changed.",
+                                        "Use --secret-file FILE."));
+            }
+            if (!Files.isReadable(file) || Files.isDirectory(file)) {
+                // Not by its name: that may be the secret itself.
+                throw new Problem(
+                        ExitCode.USAGE,
+                        "--secret-file names no file that you can read.",
+                        "Write the " + what + " into one.");
+            }
+            try (InputStream in = Files.newInputStream(file)) {
+                return TextFiles.decode(in.readNBytes(8 * KeySlot.MAX_SECRET_BYTES))
+                        .replaceFirst("[\r\n]+$", "");
+            }
+        }
+
+        /** Of the nodes that show a good certificate of this cluster. */
+        private static Map<String, PublicKey> keys(
+                ClusterClient cluster, Output output, String alert) throws IOException {
+            Map<String, PublicKey> keys = new TreeMap<>();
+            for (CertificateView view : cluster.read(api -> api.certificates())) {
+                if (!view.identity().startsWith(PeerIdentity.NODE + "/")) {
+                    continue;
+                }
+                if (view.chain() == null) {
+                    output.note(
+                            "Node "
+                                    + view.holder()
+                                    + " does not answer, and gets no secret. When it is back: "
+                                    + AlertSecret.advice(alert));
+                    continue;
+                }
+                List<X509Certificate> chain = Pem.certificates(view.chain());
+                try {
+                    keys.put(
+                            cluster.identity().signer(chain, PeerIdentity.NODE).id(),
+                            chain.getFirst().getPublicKey());
+                } catch (CertificateException e) {
+                    throw new IOException(
+                            "No secret is sealed for the certificate of node "
+                                    + view.holder()
+                                    + ": "
+                                    + e.getMessage(),
+                            e);
+                }
+            }
+            return keys;
+        }
+    }
+}

@@ -1,0 +1,343 @@
+package io.holdfast.node.cli;
+
+import io.holdfast.chunk.ClientKeys;
+import io.holdfast.node.api.ForecastView;
+import io.holdfast.node.api.Requests;
+import io.holdfast.node.api.ResourceView;
+import io.holdfast.node.api.Saved;
+import io.holdfast.node.init.ClusterInit;
+import io.holdfast.node.resourcefile.Kind;
+import io.holdfast.node.resourcefile.RecordFile;
+import io.holdfast.node.resourcefile.RecordPlan;
+import io.holdfast.node.resourcefile.RecordPlan.Change;
+import io.holdfast.node.resourcefile.RecordPlan.Verb;
+import io.holdfast.standard.ClientResource;
+import io.holdfast.standard.Resource;
+import io.holdfast.standard.Site;
+import io.holdfast.standard.TextFiles;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.stream.Collectors;
+import org.jspecify.annotations.Nullable;
+import picocli.CommandLine.Command;
+import picocli.CommandLine.Mixin;
+import picocli.CommandLine.Option;
+
+/** Makes the resource DB as a file says. */
+@Command(
+        name = "apply",
+        description = {
+            "Make the resource DB as a file of 'export' says. First it is shown what changes, and"
+                    + " what would be lost by it.",
+            "What stands in the record alone stays, unless --prune is given. A new client's agents"
+                    + " get their keys and certificates.",
+            "Interrupted, repeat it: what is done stays done. The client that was being added then may"
+                    + " lack its certificates: holdfast client enrol NAME gives it new ones."
+        },
+        footer = {
+            "",
+            "Example: holdfast apply -f cluster.yaml --dry-run",
+            "         holdfast apply -f cluster.yaml"
+        })
+final class ApplyCommand extends ApiCommand {
+    private static final int SHOWN = 200;
+
+    @Option(
+            names = {"-f", "--file"},
+            required = true,
+            paramLabel = "FILE",
+            description = "The file; - is standard input.")
+    private Path file = Path.of("-");
+
+    @Option(names = "--dry-run", description = "Show it, and change nothing.")
+    private boolean dryRun;
+
+    @Option(
+            names = "--prune",
+            description =
+                    "Remove what is in the record alone, of the types that the file has a section"
+                            + " for.")
+    private boolean prune;
+
+    @Option(
+            names = "--cluster-dir",
+            paramLabel = "DIR",
+            description = "Where new agents' folders are made. Default: as the context says.")
+    private @Nullable Path clusterDir;
+
+    @Option(
+            names = "--passphrase-file",
+            paramLabel = "FILE",
+            description =
+                    "For new and moved clients, where this operator has no share of the data key.")
+    private @Nullable Path passphraseFile;
+
+    @Option(
+            names = "--invite",
+            description = "Print lines to paste for new clients, in the place of folders.")
+    private boolean invite;
+
+    @Mixin private Confirmation confirmation = new Confirmation();
+
+    /** What is shown of it in JSON. */
+    private record Shown(
+            List<Change> changes, List<String> onlyInTheRecord, ForecastView forecast) {}
+
+    @Override
+    int run(ClusterClient cluster, Output output) throws Exception {
+        String name = file.toString().equals("-") ? "standard input" : file.toString();
+        byte[] bytes =
+                file.toString().equals("-") ? System.in.readAllBytes() : Files.readAllBytes(file);
+        TextFiles.encodingWarning(name, bytes).ifPresent(output::note);
+        RecordFile parsed = RecordFile.parse(name, TextFiles.decode(bytes));
+        parsed.warnings(name).forEach(output::note);
+        RecordPlan plan =
+                RecordPlan.of(
+                        name, parsed, cluster.read(api -> api.resources(null)), prune, Jobs::newId);
+        if (plan.isEmpty()) {
+            output.result(
+                    new Shown(List.of(), plan.others(), none()),
+                    "Nothing to change: the record is as " + name + " says.\n" + others(plan));
+            return ExitCode.DONE;
+        }
+        Costs costs = Costs.of(cluster, plan.request());
+        String shown = lines(plan) + others(plan);
+        if (dryRun) {
+            boolean refused = !costs.forecast().refused().isEmpty();
+            output.result(
+                    new Shown(plan.changes(), plan.others(), costs.forecast()),
+                    shown
+                            + costs.text()
+                            + (refused ? "The record would refuse:\n" + costs.refusals() : "")
+                            + sums(plan, "Would be: ")
+                            + " Nothing was changed.");
+            return refused ? ExitCode.REFUSED : ExitCode.DONE;
+        }
+        output.note(shown.stripTrailing());
+        costs.accept(cluster, confirmation, output);
+        List<Path> folders = new ArrayList<>();
+        DedupDomains domains = new DedupDomains(cluster, passphraseFile);
+        List<Change> changes = new ArrayList<>();
+        for (Change change : plan.changes()) {
+            changes.add(domains.withMove(change));
+        }
+        plan = new RecordPlan(changes, plan.others());
+        Saved<?> saved = write(cluster, plan, output, folders);
+        output.saved(
+                saved.with(new Shown(plan.changes(), plan.others(), costs.forecast())),
+                sums(plan, "Done: ") + "\n" + toDo(plan, folders));
+        return ExitCode.DONE;
+    }
+
+    private static ForecastView none() {
+        return ForecastView.NOTHING;
+    }
+
+    // ---------------------------------------------------------------- writing
+
+    /**
+     * First what others may name, and clients that go: a new one may have their address. Then new clients with their
+     * agents, and last what else goes.
+     *
+     * @param folders gets those of new agents
+     */
+    private Saved<?> write(
+            ClusterClient cluster, RecordPlan plan, Output output, List<Path> folders)
+            throws IOException {
+        List<Change> clients =
+                plan.of(Verb.ADD).stream().filter(c -> c.kind() == Kind.CLIENT).toList();
+        List<ResourceView> put =
+                plan.changes().stream()
+                        .filter(c -> c.verb() != Verb.REMOVE && !clients.contains(c))
+                        .map(Change::resource)
+                        .toList();
+        List<java.util.UUID> first = gone(plan, true);
+        List<Saved<?>> saved = new ArrayList<>();
+        if (!put.isEmpty() || !first.isEmpty()) {
+            saved.add(cluster.write(api -> api.change(new Requests.Changes(put, first))));
+        }
+        List<Resource> keys =
+                cluster.read(api -> api.resources(Resource.Type.DOMAIN_KEY.word())).stream()
+                        .map(ResourceView::toResource)
+                        .toList();
+        try (Output.Progress progress = output.progress()) {
+            int done = 0;
+            for (Change client : clients) {
+                progress.show(
+                        "Client "
+                                + client.resource().name()
+                                + ": "
+                                + ++done
+                                + " of "
+                                + clients.size());
+                Enrolment.Enrolled enrolled =
+                        enrol(cluster, client.resource().toResource(), keys, progress);
+                saved.add(enrolled.stored());
+                folders.addAll(enrolled.folders());
+            }
+        }
+        List<java.util.UUID> gone = gone(plan, false);
+        if (!gone.isEmpty()) {
+            saved.add(cluster.write(api -> api.change(new Requests.Changes(List.of(), gone))));
+        }
+        return saved.getLast();
+    }
+
+    private static List<java.util.UUID> gone(RecordPlan plan, boolean clients) {
+        return plan.of(Verb.REMOVE).stream()
+                .filter(c -> clients == (c.kind() == Kind.CLIENT))
+                .map(c -> c.resource().id())
+                .toList();
+    }
+
+    private Enrolment.Enrolled enrol(
+            ClusterClient cluster, Resource client, List<Resource> keys, Output.Progress progress)
+            throws IOException {
+        String wanted = ClientResource.of(client).domainKey();
+        Resource key =
+                keys.stream()
+                        .filter(k -> k.name().equals(wanted))
+                        .findFirst()
+                        .orElseThrow(() ->
+                                new Problem(
+                                        ExitCode.FAILED,
+                                        "There is no domain key " + wanted + ".",
+                                        "Name one that there is in the client's domainKey."));
+        ResourceView added = ResourceView.of(client, 0);
+        ClientKeys first = Enrolment.firstKeys(cluster, client, key, passphraseFile);
+        if (!invite) {
+            return Enrolment.enrol(cluster, clusterDir, added, first);
+        }
+        Saved<Inviting.Agents> invited =
+                new Inviting(cluster, new Validity())
+                        .agents(added, first, List.of(Site.LOCAL, Site.DR));
+        // At once: no token can be shown again, and the next client may fail.
+        progress.note(invited.result().text());
+        return new Enrolment.Enrolled(invited.with(invited.result().client()), List.of());
+    }
+
+    // ---------------------------------------------------------------- text
+
+    /** {@code ~ client db1: group sales -> gold}. */
+    static String line(Change change) {
+        String fields =
+                change.fields().stream()
+                        .map(f -> field(change.verb(), f))
+                        .collect(Collectors.joining(", "));
+        return change.verb().sign()
+                + " "
+                + change.kind().called(change.resource().name())
+                + (fields.isEmpty() ? "" : ": " + fields);
+    }
+
+    /** What somebody has to do with the agents of a client that was changed, a line each. */
+    static List<String> toDo(Change change) {
+        if (change.kind() == Kind.ALERT && change.verb() != Verb.REMOVE) {
+            return AlertCommand.toDo(change.resource());
+        }
+        if (change.kind() == Kind.CATALOG
+                && change.verb() == Verb.CHANGE
+                && change.fields().stream().anyMatch(f -> f.key().equals("address"))) {
+            return List.of(
+                    "A new database there is filled from DR's. Without DR it gets only what the record remembers; for the rest: holdfast catalog rebuild --help");
+        }
+        if (change.kind() != Kind.CLIENT || change.verb() != Verb.CHANGE) {
+            return List.of();
+        }
+        String name = change.resource().name();
+        List<String> lines = new ArrayList<>(DedupDomains.consequences(change));
+        for (RecordPlan.Difference field : change.fields()) {
+            boolean atDr = field.key().equals("drAddress");
+            if (field.key().equals("catalog")) {
+                lines.add(
+                        "The new backups of "
+                                + name
+                                + " are listed there. Those that it has stay in their catalog until they expire, and can be restored as before.");
+            } else if (atDr && field.after().isEmpty()) {
+                lines.add("Client " + name + " has no DR address: in DR mode it is SUSPENDED.");
+            } else if (atDr && field.before().isEmpty()) {
+                lines.add(
+                        "The agent of "
+                                + name
+                                + " at DR needs keys: holdfast client enrol "
+                                + name
+                                + " --site dr");
+            } else if (atDr || field.key().equals("address")) {
+                lines.add(
+                        "Let the agent of "
+                                + name
+                                + (atDr ? " at DR" : "")
+                                + " listen at "
+                                + field.after()
+                                + ": \"listen\" in its agent.json. Then start it again.");
+            }
+        }
+        return lines;
+    }
+
+    private static String toDo(RecordPlan plan, List<Path> folders) {
+        List<String> lines =
+                new ArrayList<>(plan.changes().stream().flatMap(c -> toDo(c).stream()).toList());
+        if (!folders.isEmpty()) {
+            Enrolment.start(folders).lines().forEach(lines::add);
+        }
+        return lines.stream().limit(SHOWN).collect(Collectors.joining("\n"))
+                + (lines.size() > SHOWN
+                        ? "\nAnd " + Text.count(lines.size() - SHOWN) + " more of these."
+                        : "");
+    }
+
+    private static String field(Verb verb, RecordPlan.Difference field) {
+        String after = shown(field.after());
+        if (verb == Verb.CHANGE && field.key().equals(DedupDomains.FIELD)) {
+            return field.key() + " " + keyName(field.before()) + " -> " + keyName(field.after());
+        }
+        return verb == Verb.ADD
+                ? field.key() + " " + after
+                : field.key() + " " + shown(field.before()) + " -> " + after;
+    }
+
+    private static String keyName(String value) {
+        return value.isEmpty() ? ClusterInit.DOMAIN_KEY : value;
+    }
+
+    private static String shown(String value) {
+        return value.isEmpty() ? "none" : value.replace("\n", " ");
+    }
+
+    private static String lines(RecordPlan plan) {
+        StringBuilder text = new StringBuilder();
+        plan.changes().stream().limit(SHOWN).forEach(c -> text.append(line(c)).append('\n'));
+        if (plan.changes().size() > SHOWN) {
+            text.append("And ")
+                    .append(Text.count(plan.changes().size() - SHOWN))
+                    .append(" more; all: --dry-run --json\n");
+        }
+        return text.toString();
+    }
+
+    private String others(RecordPlan plan) {
+        if (plan.others().isEmpty()) {
+            return "";
+        }
+        return "In the record alone, and left as they are: "
+                + plan.others().stream().limit(12).collect(Collectors.joining(", "))
+                + (plan.others().size() > 12
+                        ? " and " + Text.count(plan.others().size() - 12) + " more"
+                        : "")
+                + (prune ? ".\n" : ". To remove them: --prune.\n");
+    }
+
+    private static String sums(RecordPlan plan, String before) {
+        return before
+                + Text.count(plan.of(Verb.ADD).size())
+                + " added, "
+                + Text.count(plan.of(Verb.CHANGE).size())
+                + " changed, "
+                + Text.count(plan.of(Verb.REMOVE).size())
+                + " removed.";
+    }
+}

@@ -1,0 +1,202 @@
+package io.holdfast.node.cli;
+
+import io.holdfast.node.api.ResourceView;
+import io.holdfast.node.api.Saved;
+import io.holdfast.node.init.Invitation;
+import io.holdfast.node.resourcefile.Field;
+import io.holdfast.node.resourcefile.Kind;
+import io.holdfast.standard.ClientResource;
+import io.holdfast.standard.Resource;
+import io.holdfast.standard.Site;
+import java.io.EOFException;
+import java.io.IOException;
+import java.io.InputStream;
+import java.nio.file.FileAlreadyExistsException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.nio.file.attribute.PosixFilePermissions;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Optional;
+import java.util.stream.Collectors;
+import java.util.zip.GZIPInputStream;
+import java.util.zip.ZipException;
+import org.jspecify.annotations.Nullable;
+import picocli.CommandLine;
+import picocli.CommandLine.Command;
+import picocli.CommandLine.Mixin;
+import picocli.CommandLine.Option;
+import picocli.CommandLine.Parameters;
+
+/** One file that makes a machine a client. */
+@Command(
+        name = "bootstrap",
+        description = "One file that makes a machine a client: copy it there, and run it.",
+        subcommands = {BootstrapCommand.Build.class},
+        footer = {"", "Example: holdfast bootstrap build db1 --source /srv --out db1.run"})
+final class BootstrapCommand {
+    /** Gives {@code build} the fields of a client, in a tree of commands that has it. */
+    static void addFields(CommandLine holdfast) {
+        Optional.ofNullable(holdfast.getSubcommands().get("bootstrap"))
+                .map(group -> group.getSubcommands().get("build"))
+                .ifPresent(build ->
+                        FieldOptions.add(
+                                build.getCommandSpec(),
+                                Kind.CLIENT,
+                                true,
+                                Kind.CLIENT.fields().stream()
+                                        .map(Field::key)
+                                        .collect(Collectors.toSet())));
+    }
+
+    /** Writes the file. */
+    @Command(
+            name = "build",
+            description = {
+                "Write one executable with the agent, its runtime and a one-time token. The machine needs no Java. Methods, and newer agents, arrive by push.",
+                "With --source it adds the client, as 'client add' does. For a client that exists it asks for the passphrase.",
+                "A stand-in at DR gets a file of its own, with '-dr' in its name."
+            },
+            footer = {
+                "",
+                "Example: holdfast bootstrap build db1 --source /etc --source /srv",
+                "         holdfast bootstrap build db1 --out db1.run"
+            })
+    static final class Build extends ApiCommand {
+        @Parameters(
+                index = "0",
+                paramLabel = "CLIENT",
+                description = "Its name; also its host, unless --address is given.")
+        private String name = "";
+
+        @Option(names = "--out", paramLabel = "FILE", description = "Default: CLIENT.run, here.")
+        private @Nullable Path out;
+
+        @Option(
+                names = "--agent",
+                paramLabel = "FILE",
+                description = "The agent's archive. Default: that of this installation.")
+        private @Nullable Path agent;
+
+        @Option(
+                names = "--passphrase-file",
+                paramLabel = "FILE",
+                description = "First line: the passphrase, where it is needed. Default: ask.")
+        private @Nullable Path passphraseFile;
+
+        @Mixin private Validity validity = new Validity();
+
+        private record Built(String file, String invitation, long bytes, String until) {}
+
+        @Override
+        int run(ClusterClient cluster, Output output) throws IOException {
+            Path archive = archive();
+            boolean isNew = !FieldOptions.given(spec, Kind.CLIENT).isEmpty();
+            ClientCommand.Keyed client =
+                    isNew
+                            ? ClientCommand.Add.fresh(cluster, spec, name, false, passphraseFile)
+                            : known(cluster);
+            List<Path> files = files(out, ClientResource.of(client.view().toResource()));
+            List<Path> unfinished = new ArrayList<>();
+            try {
+                for (Path file : files) {
+                    unfinished.add(create(file)); // before the record is changed
+                }
+                Saved<Inviting.Agents> invited =
+                        new Inviting(cluster, validity)
+                                .agents(client.view(), client.keys(), List.of(Site.LOCAL, Site.DR));
+                List<Built> built = new ArrayList<>();
+                StringBuilder text =
+                        new StringBuilder(isNew ? "Client " + name + " is added.\n" : "");
+                for (JoinLine line : invited.result().join()) {
+                    Path file = files.get(built.size());
+                    line.writeBootstrap(archive, file);
+                    unfinished.remove(file);
+                    built.add(
+                            new Built(
+                                    file.toString(),
+                                    line.invitation(),
+                                    Files.size(file),
+                                    line.until()));
+                    text.append(
+                            "Wrote %s (%s). Run it on %s. It is a secret, and works once, until %s.\n"
+                                    .formatted(
+                                            file,
+                                            Text.bytes(Files.size(file)),
+                                            line.where(),
+                                            line.until()));
+                }
+                output.saved(invited.with(built), text.toString());
+                return ExitCode.DONE;
+            } finally {
+                for (Path file : unfinished) {
+                    Files.deleteIfExists(file);
+                }
+            }
+        }
+
+        private Path archive() throws IOException {
+            Path archive =
+                    Optional.ofNullable(agent)
+                            .or(Invitation::agentArchive)
+                            .orElseThrow(() ->
+                                    new Problem(
+                                            ExitCode.USAGE,
+                                            "This installation has no packed agent; nothing was done.",
+                                            "In a checkout, run ops/package, and give: --agent target/package/holdfast-agent-linux-x64.tar.gz"));
+            try (InputStream _ = new GZIPInputStream(Files.newInputStream(archive))) {
+                return archive;
+            } catch (ZipException | EOFException e) {
+                throw new Problem(
+                        ExitCode.USAGE,
+                        archive + " is no packed agent; nothing was done.",
+                        "Name a file holdfast-agent-linux-x64.tar.gz.");
+            }
+        }
+
+        /** Its agents that run go on as they are. Only a client that was revoked gets a new secret. */
+        private ClientCommand.Keyed known(ClusterClient cluster) throws IOException {
+            ResourceView view =
+                    cluster.read(api -> api.resources(Resource.Type.CLIENT.word())).stream()
+                            .filter(client -> client.name().equals(name))
+                            .findFirst()
+                            .orElseThrow(() ->
+                                    new Problem(
+                                            ExitCode.FAILED,
+                                            "There is no client " + name + ".",
+                                            "To add it, say what is backed up: --source /srv"));
+            Resource client = view.toResource();
+
+            return new ClientCommand.Keyed(
+                    view,
+                    Enrolment.byPassphrase(
+                            cluster,
+                            client,
+                            passphraseFile,
+                            ClientCommand.isRevoked(cluster, client)));
+        }
+    }
+
+    /** The file for a client's own machine, then the one for its stand-in. */
+    private static List<Path> files(@Nullable Path out, ClientResource client) {
+        Path own = out != null ? out : Path.of(client.name() + ".run");
+        String standIn = String.valueOf(own.getFileName()).replaceFirst("(\\.run)?$", "-dr$1");
+        return client.drAddress().isPresent()
+                ? List.of(own, own.resolveSibling(standIn))
+                : List.of(own);
+    }
+
+    private static Path create(Path file) throws IOException {
+        try {
+            return Files.createFile(
+                    file,
+                    PosixFilePermissions.asFileAttribute(
+                            PosixFilePermissions.fromString("rwx------")));
+        } catch (FileAlreadyExistsException e) {
+            throw new Problem(
+                    ExitCode.FAILED,
+                    file + " is there already; nothing was done.",
+                    "Delete it, or name another with --out.");
+        }
+    }
+}

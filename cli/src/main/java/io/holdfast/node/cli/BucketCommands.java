@@ -1,0 +1,321 @@
+package io.holdfast.node.cli;
+
+import io.holdfast.chunk.StoreException;
+import io.holdfast.chunk.bucket.Bucket;
+import io.holdfast.chunk.bucket.BucketSettings;
+import io.holdfast.chunk.bucket.KeySource;
+import io.holdfast.chunk.folder.BucketFetch;
+import io.holdfast.chunk.folder.BucketStore;
+import io.holdfast.common.config.ConfigException;
+import io.holdfast.node.config.NodeConfig;
+import io.holdfast.node.config.OwnStore;
+import io.holdfast.standard.BucketLocation;
+import io.holdfast.standard.Letters;
+import java.io.IOException;
+import java.nio.file.FileSystemException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.time.Instant;
+import java.time.ZoneId;
+import java.time.temporal.ChronoUnit;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.concurrent.Callable;
+import java.util.function.Function;
+import org.jspecify.annotations.Nullable;
+import picocli.CommandLine.Command;
+import picocli.CommandLine.Model.CommandSpec;
+import picocli.CommandLine.Option;
+import picocli.CommandLine.Parameters;
+import picocli.CommandLine.Spec;
+
+/** {@code holdfast storage attach} and {@code fetch}: they work on a store's folder and its bucket, and ask no node. */
+final class BucketCommands {
+    private BucketCommands() {}
+
+    /** Names a bucket, and how to get there. */
+    abstract static class AtBucket implements Callable<Integer> {
+        @Parameters(
+                index = "0",
+                paramLabel = "s3://BUCKET/PREFIX",
+                description = "The bucket, which must exist, and a prefix for this store alone.")
+        private String location = "";
+
+        @Option(
+                names = "--endpoint",
+                paramLabel = "URL",
+                description = "The server, as in https://s3.example.com. Default: Amazon S3.")
+        private @Nullable String endpoint;
+
+        @Option(
+                names = "--region",
+                paramLabel = "NAME",
+                description = "Of the bucket. Default: us-east-1.")
+        private @Nullable String region;
+
+        @Option(
+                names = "--credentials",
+                paramLabel = "FILE",
+                description =
+                        "Has the lines aws_access_key_id = ID and aws_secret_access_key = SECRET. It"
+                                + " stays where it is, and the node must be able to read it. Default: the"
+                                + " role of the machine or pod, or a key in the node's own environment.")
+        private @Nullable Path credentials;
+
+        @Option(
+                names = "--ca",
+                paramLabel = "FILE",
+                description = "The certificates to trust for the endpoint, as PEM.")
+        private @Nullable Path authorities;
+
+        @Option(
+                names = "--tail-seconds",
+                paramLabel = "N",
+                description =
+                        "How long the end of a backup may be on the node's disk alone. Default: 300.")
+        private @Nullable Integer tailSeconds;
+
+        @Option(
+                names = "--cache-gb",
+                paramLabel = "N",
+                description = "So much of the newest backups stays on the disk, too. Default: 2.")
+        private @Nullable Integer cacheGb;
+
+        @Option(
+                names = "--scrub-days",
+                paramLabel = "N",
+                description = "All is read back from the bucket once in so long. Default: 90.")
+        private @Nullable Integer scrubDays;
+
+        @Option(names = "--json", description = "Print one JSON value on stdout.")
+        private boolean json;
+
+        @Spec private CommandSpec spec = CommandSpec.create();
+
+        /** @param before what the store has had; it stays wherever no option says otherwise */
+        BucketSettings settings(Optional<BucketSettings> before) {
+            return new BucketSettings(
+                    BucketLocation.parse(location),
+                    given(endpoint, BucketSettings::endpoint)
+                            .or(() -> before.flatMap(BucketSettings::endpoint)),
+                    Optional.ofNullable(region)
+                            .or(() -> before.map(BucketSettings::region))
+                            .orElse("us-east-1"),
+                    given(credentials, AtBucket::absolute)
+                            .or(() -> before.flatMap(BucketSettings::credentials)),
+                    given(authorities, AtBucket::absolute)
+                            .or(() -> before.flatMap(BucketSettings::authorities)),
+                    given(tailSeconds, n -> Duration.ofSeconds(n))
+                            .or(() -> before.map(BucketSettings::tail))
+                            .orElse(Duration.ofMinutes(5)),
+                    given(cacheGb, n -> n * 1_000_000_000L)
+                            .or(() -> before.map(BucketSettings::cacheBytes))
+                            .orElse(2_000_000_000L),
+                    given(scrubDays, n -> Duration.ofDays(n))
+                            .or(() -> before.map(BucketSettings::scrub))
+                            .orElse(Duration.ofDays(90)));
+        }
+
+        private static <T, U> Optional<U> given(@Nullable T option, Function<T, U> read) {
+            return Optional.ofNullable(option).map(read);
+        }
+
+        private static Path absolute(Path file) {
+            return file.toAbsolutePath().normalize();
+        }
+
+        abstract int run(Output output) throws IOException, ConfigException, InterruptedException;
+
+        @Override
+        public Integer call() throws IOException, ConfigException, InterruptedException {
+            try {
+                return run(
+                        new Output(spec.commandLine().getOut(), spec.commandLine().getErr(), json));
+            } catch (StoreException.ReadOnly e) {
+                throw new Problem(
+                        ExitCode.REFUSED, String.valueOf(e.getMessage()), "Nothing was changed.");
+            } catch (FileSystemException e) {
+                throw e; // the command has words for these
+            } catch (IOException e) {
+                throw new Problem(
+                        ExitCode.FAILED, e.getMessage() + ".", "Mend that, and run this again.");
+            }
+        }
+    }
+
+    /** Gives a node's store a bucket. */
+    @Command(
+            name = "attach",
+            description = {
+                "Let a node keep its backups in a bucket of S3, also those that it has already.",
+                "Run it on the node's machine, and start the node again. It tries the bucket first, and"
+                        + " changes nothing where that fails. Run it again to try the bucket, or to change an"
+                        + " option; the others stay as they are."
+            },
+            footer = {
+                "",
+                "Example: holdfast storage attach s3://backups/d1 --region eu-central-1 \\",
+                "             --credentials /etc/holdfast/s3-key \\",
+                "             --config /srv/holdfast/nodes/d1/node.yml"
+            })
+    static final class Attach extends AtBucket {
+        @Option(
+                names = "--config",
+                required = true,
+                paramLabel = "FILE",
+                description = "The node's node.yml.")
+        private Path file = Path.of("");
+
+        @Override
+        int run(Output output) throws IOException, ConfigException {
+            NodeConfig config = NodeConfig.load(file);
+            if (!config.is(NodeConfig.STORAGE)) {
+                throw new Problem(
+                        ExitCode.USAGE,
+                        "Node " + config.node() + " has no storage.",
+                        "Name the node.yml of a node with the role storage.");
+            }
+            OwnStore own = new OwnStore(config);
+            own.requirePresent();
+            Optional<BucketSettings> before = before(own.folder());
+            BucketSettings settings = settings(before);
+            KeySource key = checkKey(settings, output);
+            Bucket.Abilities server =
+                    BucketStore.attach(own.folder(), settings, Bucket.Opener.INSTALLED);
+            boolean changed = !before.equals(Optional.of(settings));
+            output.result(
+                    Map.of(
+                            "node",
+                            config.node(),
+                            "location",
+                            settings.location().toString(),
+                            "changed",
+                            changed,
+                            "keySource",
+                            Letters.lower(key.name()),
+                            "objectLock",
+                            server.locks(),
+                            "conditionalPuts",
+                            server.conditionalPuts()),
+                    "Node %s %s its backups in %s%s.\nThe key comes from %s.\n%s%s"
+                            .formatted(
+                                    config.node(),
+                                    changed ? "will keep" : "keeps",
+                                    settings.location(),
+                                    changed
+                                            ? " from its next start on"
+                                            : ", and this user can write, read, list and delete there",
+                                    settings.credentials()
+                                            .map(Path::toString)
+                                            .orElse(key.description()),
+                                    server.locks()
+                                            ? "The bucket has object lock: nobody can delete a backup there while its policy locks it.\n"
+                                            : "The bucket has no object lock: whoever has its key can delete backups, also locked ones.\n",
+                                    server.conditionalPuts()
+                                            ? ""
+                                            : "The server ignores conditions of a put: never attach two stores to one prefix at the same moment.\n"));
+            return ExitCode.DONE;
+        }
+
+        private KeySource checkKey(BucketSettings settings, Output output) throws IOException {
+            if (settings.credentials().isPresent()) {
+                KeyFileRights.check(settings.credentials().get(), file).ifPresent(output::note);
+                return KeySource.FILE;
+            }
+            try (Bucket bucket = Bucket.Opener.INSTALLED.open(settings)) {
+                KeySource source = bucket.keySource();
+                // Unlike user.name, this works for a container's user who has no name.
+                String caller = Files.getOwner(Path.of("/proc/self")).getName();
+                KeyFileRights.check(source, caller, Files.getOwner(file).getName())
+                        .ifPresent(output::note);
+                return source;
+            }
+        }
+
+        /** This command is how damaged settings are written anew. */
+        private static Optional<BucketSettings> before(Path store) throws IOException {
+            try {
+                return BucketStore.settings(store);
+            } catch (StoreException.Corrupt e) {
+                return Optional.empty();
+            }
+        }
+    }
+
+    /** Makes a store's folder of its bucket. */
+    @Command(
+            name = "fetch",
+            description = {
+                "Make a store's folder anew of its bucket, when the node's disk is lost.",
+                "It fetches indexes and the record, not the backups, and only reads. The folder serves"
+                        + " recover, verify-mbr and catalog rebuild as their --store. A node that starts"
+                        + " with it takes the bucket over. Exit code 6: something is left out, which it names."
+            },
+            footer = {
+                "",
+                "Example: holdfast storage fetch s3://backups/d1 --region eu-central-1 \\",
+                "             --credentials /etc/holdfast/s3-key \\",
+                "             --to /srv/holdfast/nodes/d1/data/store"
+            })
+    static final class Fetch extends AtBucket {
+        @Option(
+                names = "--to",
+                required = true,
+                paramLabel = "DIR",
+                description = "A new or empty folder.")
+        private Path folder = Path.of("");
+
+        @Option(
+                names = "--as-of",
+                paramLabel = "TIME",
+                description =
+                        "Leave out what the bucket got later, because a thief had its key: 2d for so"
+                                + " long ago, or '2026-12-19 14:30'.")
+        private @Nullable String asOf;
+
+        @Override
+        int run(Output output) throws IOException, InterruptedException {
+            BucketSettings settings = settings(Optional.empty());
+            Instant until =
+                    asOf == null
+                            ? Instant.MAX
+                            : PointInTime.parse(asOf, Instant.now(), ZoneId.systemDefault());
+            BucketFetch.Result found =
+                    BucketFetch.into(folder, settings, until, Bucket.Opener.INSTALLED);
+            List<String> problems = found.problems();
+            problems.forEach(output::note);
+            output.result(
+                    Map.of(
+                            "store", folder.toString(),
+                            "packs", found.packs(),
+                            "bytes", found.bytes(),
+                            "newest", found.newest().map(Fetch::time).orElse(""),
+                            "record", found.record().map(Fetch::time).orElse(""),
+                            "problems", problems),
+                    "%s is the store of %s now: %s in %s packs%s.\n%s\n"
+                            .formatted(
+                                    folder,
+                                    settings.location(),
+                                    Text.bytes(found.bytes()),
+                                    Text.count(found.packs()),
+                                    found.newest()
+                                            .map(at -> ", the last of " + time(at))
+                                            .orElse(""),
+                                    found.record()
+                                            .map(at ->
+                                                    "Its copy of the record is of "
+                                                            + time(at)
+                                                            + ". Start its node; or, where that is lost: holdfast recover --mbr MBR --store "
+                                                            + folder)
+                                            .orElse(
+                                                    "It has no copy of the record, so it serves only a cluster that still runs.")));
+            return problems.isEmpty() ? ExitCode.DONE : ExitCode.INCOMPLETE;
+        }
+
+        private static String time(Instant at) {
+            return at.truncatedTo(ChronoUnit.SECONDS).toString();
+        }
+    }
+}

@@ -1,0 +1,192 @@
+package io.holdfast.node.cli;
+
+import io.holdfast.node.api.CertificateApi;
+import io.holdfast.node.api.CertificateView;
+import io.holdfast.node.api.ResourceView;
+import io.holdfast.node.init.ClusterInit;
+import io.holdfast.node.init.OperatorContext;
+import io.holdfast.standard.OperatorResource;
+import io.holdfast.standard.Resource;
+import io.holdfast.transport.auth.CertificateAuthority;
+import io.holdfast.transport.pki.Pem;
+import io.holdfast.transport.tls.TlsMaterial;
+import java.io.IOException;
+import java.security.cert.CertificateException;
+import java.time.Duration;
+import java.time.Instant;
+import java.util.ArrayList;
+import java.util.Comparator;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.concurrent.Callable;
+import picocli.CommandLine.Command;
+import picocli.CommandLine.Mixin;
+import picocli.CommandLine.Model.CommandSpec;
+import picocli.CommandLine.Option;
+import picocli.CommandLine.Spec;
+
+/** Certificates: who has one until when. */
+@Command(
+        name = "certificates",
+        description = {
+            "List the certificates of the cluster and when they end. Those of agents are renewed by"
+                    + " themselves; of the others 'status' warns a month before."
+        },
+        subcommands = {CertificatesCommand.Renew.class},
+        footer = {"", "Example: holdfast certificates"})
+final class CertificatesCommand extends ApiCommand {
+    @Override
+    int run(ClusterClient cluster, Output output) {
+        List<CertificateView> all = cluster.read(api -> api.certificates());
+        output.result(all, show(all));
+        return ExitCode.DONE;
+    }
+
+    static String remark(CertificateView c) {
+        return (c.endsSoon() ? "ENDS SOON " : "") + (c.problem() == null ? "" : c.problem());
+    }
+
+    static String show(List<CertificateView> all) {
+        Text.Table table = new Text.Table("CERTIFICATE", "OF", "SEEN BY", "UNTIL", "");
+        all.stream()
+                .sorted(
+                        Comparator.comparing((CertificateView c) -> !c.endsSoon())
+                                .thenComparing(CertificateView::identity)
+                                .thenComparing(CertificateView::name))
+                .forEach(c ->
+                        table.row(
+                                c.identity(),
+                                c.name(),
+                                c.holder(),
+                                Text.time(c.until()),
+                                remark(c)));
+        return table.toString();
+    }
+
+    /** Renews all but the agents'. */
+    @Command(
+            name = "renew",
+            description =
+                    "Renew the certificates of all nodes, their storages and issuers, all users, and your own,"
+                            + " with the passphrase. Keys stay where they are; nothing is started"
+                            + " again.",
+            footer = {"", "Example: holdfast certificates renew --passphrase-file passphrase.txt"})
+    static final class Renew implements Callable<Integer> {
+        @Mixin private CommonOptions options = new CommonOptions();
+
+        @Mixin private Members members = new Members();
+
+        @Option(
+                names = "--days",
+                converter = DurationOption.Days.class,
+                paramLabel = "N",
+                description = "For how long. Default: two years.")
+        private int days = (int) ClusterInit.MEMBER_VALIDITY.toDays();
+
+        @Spec private CommandSpec spec = CommandSpec.create();
+
+        /** The own one first, without any node: it may have ended. */
+        @Override
+        public Integer call() throws Exception {
+            Output output =
+                    new Output(
+                            spec.commandLine().getOut(),
+                            spec.commandLine().getErr(),
+                            options.json());
+            OperatorContext context = options.context();
+            CertificateAuthority issuer = members.open(context.clusterDir());
+            Duration life = Duration.ofDays(days);
+            TlsMaterial own = TlsMaterial.load(context.identity());
+            if (Hosted.isCurrent()) {
+                output.note("Your own certificate belongs to your account, and stays as it is.");
+            } else {
+                own.renew(issuer.renew(own.chain().get(0), life));
+            }
+            try (ClusterClient cluster = ClusterClient.open(context, output::note)) {
+                return renew(cluster, output, issuer, life, own);
+            }
+        }
+
+        private static int renew(
+                ClusterClient cluster,
+                Output output,
+                CertificateAuthority issuer,
+                Duration life,
+                TlsMaterial own)
+                throws CertificateException, IOException {
+            List<CertificateView> before = cluster.read(api -> api.certificates());
+            List<String> chains = new ArrayList<>();
+            for (CertificateView certificate : before) {
+                if (certificate.chain() != null) {
+                    try {
+                        chains.add(
+                                Pem.text(
+                                        issuer.renewForNode(
+                                                Pem.certificates(certificate.chain()), life)));
+                    } catch (CertificateException e) {
+                        throw new Problem(
+                                ExitCode.REFUSED,
+                                "No node was renewed. One that calls itself "
+                                        + certificate.holder()
+                                        + " asks for more than it has: "
+                                        + e.getMessage()
+                                        + ".",
+                                "It, or the node that answered, is in wrong hands. See: holdfast node revoke --help");
+                    }
+                }
+            }
+            List<String> renewed =
+                    new ArrayList<>(
+                            cluster.write(api ->
+                                    api.renewCertificates(new CertificateApi.Renewals(chains))));
+            if (!Hosted.isCurrent()) {
+                renewed.add(own.identity().subject());
+                record(cluster, own);
+                new MethodRepository(cluster).renew();
+            }
+            if (!cluster.read(api -> api.resources(Resource.Type.ACCOUNT.word())).isEmpty()) {
+                renewed.addAll(new Accounts(cluster).renew(issuer, life));
+            }
+            List<String> missing =
+                    before.stream()
+                            .filter(c -> c.until() == null && c.identity().startsWith("node/"))
+                            .map(CertificateView::holder)
+                            .toList();
+            Map<String, Object> result = new LinkedHashMap<>();
+            result.put("renewed", renewed);
+            result.put("missing", missing);
+            output.result(
+                    result,
+                    "Renewed: "
+                            + String.join(", ", renewed)
+                            + "\n"
+                            + (missing.isEmpty()
+                                    ? ""
+                                    : "Did not answer: "
+                                            + String.join(", ", missing)
+                                            + ". Repeat this when they are back.\n"));
+            return missing.isEmpty() ? ExitCode.DONE : ExitCode.FAILED;
+        }
+
+        private static void record(ClusterClient cluster, TlsMaterial own) {
+            Instant until = own.chain().get(0).getNotAfter().toInstant();
+            cluster.read(api -> api.resources(Resource.Type.OPERATOR.word())).stream()
+                    .filter(r -> r.name().equals(own.identity().id()))
+                    .findFirst()
+                    .ifPresent(r -> {
+                        OperatorResource old = OperatorResource.of(r.toResource());
+                        ResourceView renewed =
+                                ResourceView.of(
+                                        new OperatorResource(
+                                                        old.name(),
+                                                        until.toString(),
+                                                        old.enrolledBy(),
+                                                        old.rights())
+                                                .toResource(r.id()),
+                                        r.version());
+                        var _ = cluster.write(api -> api.putResource(renewed));
+                    });
+        }
+    }
+}

@@ -1,0 +1,650 @@
+package io.holdfast.node.cli;
+
+import com.fasterxml.jackson.annotation.JsonUnwrapped;
+import io.holdfast.chunk.ClientKeys;
+import io.holdfast.node.api.ClientView;
+import io.holdfast.node.api.Moment;
+import io.holdfast.node.api.ResourceView;
+import io.holdfast.node.api.Saved;
+import io.holdfast.node.init.ClusterInit;
+import io.holdfast.node.init.RecordedKey;
+import io.holdfast.node.resourcefile.Kind;
+import io.holdfast.node.resourcefile.RecordFile;
+import io.holdfast.node.resourcefile.RecordPlan;
+import io.holdfast.standard.ClientResource;
+import io.holdfast.standard.Endpoint;
+import io.holdfast.standard.Resource;
+import io.holdfast.standard.Site;
+import io.holdfast.standard.Uuid7;
+import io.holdfast.transport.tls.PeerIdentity;
+import java.io.IOException;
+import java.nio.file.Path;
+import java.security.SecureRandom;
+import java.time.InstantSource;
+import java.util.HashMap;
+import java.util.LinkedHashMap;
+import java.util.LinkedHashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Optional;
+import java.util.Set;
+import java.util.Stack;
+import java.util.UUID;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
+import picocli.CommandLine;
+import picocli.CommandLine.Command;
+import picocli.CommandLine.IParameterPreprocessor;
+import picocli.CommandLine.Mixin;
+import picocli.CommandLine.Model.ArgSpec;
+import picocli.CommandLine.Model.CommandSpec;
+import picocli.CommandLine.Option;
+import picocli.CommandLine.Parameters;
+
+/** Clients: the systems whose data is backed up. */
+@Command(
+        name = "client",
+        description = "Clients: the systems whose data is backed up.",
+        subcommands = {
+            ClientCommand.Add.class,
+            ClientCommand.Enrol.class,
+            ClientCommand.Revoke.class,
+            ClientCommand.Retire.class,
+            ClientCommand.Listing.class
+        },
+        footer = {"", "Example: holdfast client list"})
+final class ClientCommand {
+
+    private static final List<Site> BOTH = List.of(Site.LOCAL, Site.DR);
+
+    /** A client, with the keys that its agents are to get. */
+    record Keyed(ResourceView view, ClientKeys keys) {}
+
+    /** Gives the fields of a new client their defaults. */
+    static Map<String, String> completed(
+            Map<String, String> given, String name, ClusterClient cluster) {
+        given.putIfAbsent("address", name);
+        given.putIfAbsent("owner", cluster.context().operator());
+        given.putIfAbsent("group", ClusterInit.GROUP);
+        return given;
+    }
+
+    /** Adds a client. */
+    @Command(
+            name = "add",
+            description = {
+                "Add a client, and print the line to paste on it: that fetches the agent, enrols and starts it. Without --address, NAME is its host; the usual port is 3456.",
+                "With --address HOST:PORT, its agents' folders are written here instead, unless --invite is given."
+            },
+            footer = {
+                "",
+                "Example: holdfast client add db1 --source /etc --source /srv",
+                "         holdfast client add hr --source /srv --private",
+                "         holdfast client add thermostat-7 --method settings",
+                "         holdfast client add --from hosts.csv --source /etc > lines.csv",
+                "         holdfast client add crit --address 10.10.11.22 \\",
+                "             --dr-address 10.50.4.22 --critical --source /home"
+            })
+    static final class Add extends ApiCommand {
+        @Parameters(index = "0", paramLabel = "NAME", description = "Unique among clients.")
+        private String name = "";
+
+        @Option(
+                names = "--cluster-dir",
+                paramLabel = "DIR",
+                description = "The folder that init made. Default: as the context says.")
+        private @Nullable Path clusterDir;
+
+        @Option(
+                names = "--passphrase-file",
+                paramLabel = "FILE",
+                description =
+                        "First line: the passphrase that opens the data key. Needed for a private dedup domain, and where this"
+                                + " operator has no share of the key.")
+        private @Nullable Path passphraseFile;
+
+        @Option(
+                names = "--invite",
+                description = "Print lines to paste, also with --address HOST:PORT.")
+        private boolean invite;
+
+        @Option(
+                names = "--private",
+                description =
+                        "Give it a dedup domain of its own, with a new key private-NAME. Needs the passphrase.")
+        private boolean isPrivate;
+
+        @Option(
+                names = "--method",
+                paramLabel = "settings",
+                preprocessor = Device.class,
+                description =
+                        "It is a device: its settings and its tag are backed up. Short for --source "
+                                + ClientResource.SETTINGS
+                                + ".")
+        @SuppressWarnings("UnusedVariable") // it is read as --source
+        private @Nullable String method;
+
+        @Mixin private Validity validity = new Validity();
+
+        /** Reads {@code --method settings} as the source that it stands for. */
+        static final class Device implements IParameterPreprocessor {
+            @Override
+            public boolean preprocess(
+                    Stack<String> args,
+                    CommandSpec command,
+                    ArgSpec option,
+                    Map<String, Object> info) {
+                if (args.isEmpty() || !args.pop().equals("settings")) {
+                    throw new CommandLine.ParameterException(
+                            command.commandLine(),
+                            "--method takes 'settings'. Any other method is named by --source METHOD://NAME.");
+                }
+                args.push("--source=" + ClientResource.SETTINGS);
+                return true;
+            }
+        }
+
+        // Only with "help" does picocli let the required NAME and --source be left out.
+        @SuppressWarnings("deprecation")
+        @Option(
+                names = "--from",
+                paramLabel = "FILE",
+                help = true,
+                description =
+                        "Add all clients of a CSV file, in the place of NAME. Its first line names the columns: name, and options without their dashes. An option that is given fills the empty cells.")
+        private @Nullable Path from;
+
+        private int addAll(Path file, ClusterClient cluster, Output output) throws Exception {
+            if (!name.isEmpty()) {
+                throw new Problem(
+                        ExitCode.USAGE, "Both NAME and --from say whom to add.", "Leave one out.");
+            }
+            if (isPrivate) {
+                throw new Problem(
+                        ExitCode.USAGE,
+                        "--private is for one client, and --from adds many.",
+                        "Add them, then: holdfast client set NAME --private");
+            }
+            var wishes =
+                    new ClientImport.Wishes(
+                            FieldOptions.given(spec, Kind.CLIENT),
+                            invite,
+                            validity,
+                            clusterDir,
+                            passphraseFile);
+            return new ClientImport(cluster, output, wishes).run(file);
+        }
+
+        /** Those of a client, but for those that have a default. */
+        static void addFields(CommandSpec command) {
+            FieldOptions.add(command, Kind.CLIENT, true, Set.of("address", "owner", "group"));
+        }
+
+        private static ClientResource client(
+                ClusterClient cluster, CommandSpec spec, String name, boolean isPrivate) {
+            Map<String, String> given =
+                    completed(FieldOptions.given(spec, Kind.CLIENT), name, cluster);
+            if (isPrivate) {
+                DedupDomains.namePrivateKey(given, name);
+            }
+            return ClientResource.of(
+                    RecordPlan.change(
+                                    new RecordFile.Entry(Kind.CLIENT, name, given, "", 1),
+                                    Optional.empty(),
+                                    Jobs::newId)
+                            .orElseThrow()
+                            .resource()
+                            .toResource());
+        }
+
+        /** The client that a command's fields describe, with its first keys. Nothing but a private key is written yet. */
+        static Keyed fresh(
+                ClusterClient cluster,
+                CommandSpec spec,
+                String name,
+                boolean isPrivate,
+                @Nullable Path passphraseFile)
+                throws IOException {
+            if (!name.matches("[A-Za-z0-9][A-Za-z0-9._-]{0,62}")) {
+                throw new Problem(
+                        ExitCode.USAGE,
+                        "'"
+                                + name
+                                + "' cannot be a client's name: its agents' folders are called so.",
+                        "Use letters, digits, '.', '_' and '-', at most 63.");
+            }
+            ClientResource client = client(cluster, spec, name, isPrivate);
+            String group = client.group();
+
+            List<ResourceView> others =
+                    cluster.read(api -> api.resources(Resource.Type.CLIENT.word()));
+            if (others.stream().anyMatch(r -> r.name().equals(name))) {
+                throw new Problem(
+                        ExitCode.FAILED,
+                        "There is a client " + name + " already.",
+                        "Choose another name. For a new line to paste: holdfast client enrol "
+                                + name);
+            }
+            others.forEach(other -> requireOtherAddresses(client, other));
+            List<String> groups =
+                    cluster.read(api -> api.resources(Resource.Type.GROUP.word())).stream()
+                            .map(ResourceView::name)
+                            .sorted()
+                            .toList();
+            if (!groups.contains(group)) {
+                throw new Problem(
+                        ExitCode.FAILED,
+                        "There is no group " + group + "; client " + name + " was not added.",
+                        groups.isEmpty()
+                                ? "There is none yet. A new cluster has its first ones soon after"
+                                        + " its nodes were started; try again in a moment."
+                                : "Groups: " + String.join(", ", groups) + ".");
+            }
+            DedupDomains domains = new DedupDomains(cluster, passphraseFile);
+            if (isPrivate) {
+                domains.makePrivateKey(name);
+            }
+            Resource key = domains.key(client.domainKey());
+            UUID id = Uuid7.of(InstantSource.system().millis(), new SecureRandom());
+            Resource resource = client.toResource(id);
+            return new Keyed(
+                    ResourceView.of(resource, 0),
+                    Enrolment.firstKeys(cluster, resource, key, passphraseFile));
+        }
+
+        @Override
+        int run(ClusterClient cluster, Output output) throws Exception {
+            if (from != null) {
+                return addAll(from, cluster, output);
+            }
+            Keyed fresh = fresh(cluster, spec, name, isPrivate, passphraseFile);
+            ResourceView added = fresh.view();
+            ClientKeys keys = fresh.keys();
+            UUID id = added.id();
+            ClientResource client = ClientResource.of(added.toResource());
+            if (invite
+                    || Endpoint.parse(
+                                    FieldOptions.given(spec, Kind.CLIENT)
+                                            .getOrDefault("address", name))
+                            .port()
+                            .isEmpty()) {
+                Saved<Inviting.Agents> invited =
+                        new Inviting(cluster, validity).agents(added, keys, BOTH);
+                boolean lacksStandIn =
+                        client.drAddress().isEmpty()
+                                && !client.isDevice()
+                                && !cluster.context().nodes(Site.DR).isEmpty();
+                output.saved(
+                        invited,
+                        "Client "
+                                + name
+                                + " is added. "
+                                + invited.result().text()
+                                + hint(client)
+                                + (lacksStandIn
+                                        ? "While DR is active it is SUSPENDED, unless it gets a stand-in there: holdfast client enrol "
+                                                + name
+                                                + " --dr-address HOST\n"
+                                        : ""));
+                return ExitCode.DONE;
+            }
+            Enrolment.Enrolled enrolled = Enrolment.enrol(cluster, clusterDir, added, keys);
+            Map<String, Object> result = new LinkedHashMap<>();
+            result.put("client", enrolled.stored().result());
+            result.put("agents", enrolled.folders().stream().map(Path::toString).toList());
+            StringBuilder text = new StringBuilder();
+            text.append("Client ").append(name).append(" is ").append(id).append(". ");
+            text.append(Enrolment.start(enrolled.folders())).append(hint(client));
+            if (client.drAddress().isEmpty() && !client.isDevice()) {
+                text.append("It has no DR address: in DR mode it is SUSPENDED.\n");
+            }
+            output.saved(enrolled.stored().with(result), text.toString());
+            return ExitCode.DONE;
+        }
+    }
+
+    private static String hint(ClientResource client) {
+        return client.isDevice()
+                ? """
+                Say where its settings and its tag are, in the file data/settings.json of its agent, as in:
+                  {"folder": "/etc/thermostat", "tag": "Acme xyz, South"}
+                """
+                : "";
+    }
+
+    /** Two agents cannot listen at one address; a retired client's is free. */
+    private static void requireOtherAddresses(ClientResource added, ResourceView stored) {
+        ClientResource other = ClientResource.of(stored.toResource());
+        Set<Endpoint> taken = new LinkedHashSet<>(addresses(other));
+        taken.retainAll(addresses(added));
+        if (!other.retired() && !taken.isEmpty()) {
+            throw new Problem(
+                    ExitCode.FAILED,
+                    "Address "
+                            + taken.iterator().next()
+                            + " is that of client "
+                            + other.name()
+                            + " already; "
+                            + added.name()
+                            + " was not added.",
+                    "Give each agent an address of its own; see: holdfast client list.");
+        }
+    }
+
+    private static List<Endpoint> addresses(ClientResource client) {
+        return Stream.concat(Stream.of(client.address()), client.drAddress().stream()).toList();
+    }
+
+    static ResourceView named(ClusterClient cluster, Resource.Type type, String name) {
+        return cluster.read(api -> api.resources(type.word())).stream()
+                .filter(r -> r.name().equals(name) || r.id().toString().equals(name))
+                .findFirst()
+                .orElseThrow(() -> missing(type, name));
+    }
+
+    /** Whether a client was revoked, and none of its agents has joined since. */
+    static boolean isRevoked(ClusterClient cluster, Resource client) {
+        return Revoking.known(cluster)
+                .until(PeerIdentity.AGENT + "/" + client.id())
+                .filter(until -> RecordedKey.areEnded(client, until))
+                .isPresent();
+    }
+
+    private static Problem missing(Resource.Type type, String name) {
+        return new Problem(
+                ExitCode.FAILED,
+                "There is no " + type.word() + " " + name + ".",
+                "See: holdfast client list.");
+    }
+
+    /** Enrols a client's agents anew. */
+    @Command(
+            name = "enrol",
+            description = {
+                "Print new lines to paste for a client's agents, and give it a new secret: after it was revoked, or a line has expired. The old keys stay good unless it was revoked before.",
+                "With --site or --dr-address: for one agent alone, while the other goes on as it is."
+            },
+            footer = {
+                "",
+                "Example: holdfast client enrol crit --passphrase-file passphrase.txt",
+                "         holdfast client enrol db1 --dr-address db1.dr.example"
+            })
+    static final class Enrol extends ApiCommand {
+        @Parameters(index = "0", paramLabel = "CLIENT", description = "Its name or id.")
+        private String name = "";
+
+        @Option(
+                names = "--cluster-dir",
+                paramLabel = "DIR",
+                description = "Where the folders are made. Default: as the context says.")
+        private @Nullable Path clusterDir;
+
+        @Option(
+                names = "--passphrase-file",
+                paramLabel = "FILE",
+                description = "First line: the passphrase that opens the data key. Default: ask.")
+        private @Nullable Path passphraseFile;
+
+        @Option(
+                names = "--site",
+                paramLabel = "SITE",
+                description = "Only its agent at local, or at dr.")
+        private @Nullable String site;
+
+        @Option(
+                names = "--dr-address",
+                paramLabel = "HOST[:PORT]",
+                description = "Give it a stand-in at DR, at this address.")
+        private @Nullable String drAddress;
+
+        @Option(
+                names = "--folder",
+                description = "Write the folders of all its agents here, in the place of lines.")
+        private boolean folder;
+
+        @Mixin private Validity validity = new Validity();
+
+        /** The one site that is meant, if not all are. */
+        private Optional<Site> only(ClusterClient cluster, Resource client) {
+            if (site == null && drAddress == null) {
+                return Optional.empty();
+            }
+            Site one = site == null ? Site.DR : Site.ofWord(site);
+            if (folder || one == Site.WITNESS || (one == Site.LOCAL && drAddress != null)) {
+                throw new Problem(
+                        ExitCode.USAGE,
+                        "These options do not go together.",
+                        "Give one of --site local, --site dr, --dr-address and --folder.");
+            }
+            if (one == Site.DR && ClientResource.of(client).drAddress().isEmpty()) {
+                throw new Problem(
+                        ExitCode.USAGE,
+                        "Client " + client.name() + " has no address at DR.",
+                        "Give it one with --dr-address.");
+            }
+            if (isRevoked(cluster, client)) {
+                throw new Problem(
+                        ExitCode.REFUSED,
+                        "Client " + client.name() + " was revoked: a thief may know its secret.",
+                        "Give all its agents a new one: holdfast client enrol " + client.name());
+            }
+            return Optional.of(one);
+        }
+
+        @Override
+        int run(ClusterClient cluster, Output output) throws Exception {
+            ResourceView read = named(cluster, Resource.Type.CLIENT, name);
+            if (drAddress != null) {
+                read = read.with("drAddress", Kind.withAgentPort(drAddress));
+            }
+            Resource client = read.toResource();
+
+            Optional<Site> only = only(cluster, client);
+            ClientKeys keys =
+                    Enrolment.byPassphrase(cluster, client, passphraseFile, only.isEmpty());
+            if (!folder) {
+                Saved<Inviting.Agents> invited =
+                        new Inviting(cluster, validity)
+                                .agents(read, keys, only.map(List::of).orElse(BOTH));
+                output.saved(
+                        invited,
+                        invited.result().text()
+                                + (invited.result().join().size() > 1
+                                        ? "Paste both: an agent with the old secret cannot read what the other backs up with the new one.\n"
+                                        : ""));
+                return ExitCode.DONE;
+            }
+            Enrolment.Enrolled enrolled = Enrolment.enrol(cluster, clusterDir, read, keys);
+            output.saved(
+                    enrolled.stored()
+                            .with(enrolled.folders().stream().map(Path::toString).toList()),
+                    "Client "
+                            + client.name()
+                            + " is enrolled anew. "
+                            + Enrolment.start(enrolled.folders()));
+            return ExitCode.DONE;
+        }
+    }
+
+    /** Revokes a client's certificates. */
+    @Command(
+            name = "revoke",
+            description =
+                    "Refuse a client's agents from now on, at both sites, within seconds. Its"
+                            + " backups stay, and can be restored to another client.",
+            footer = {"", "Example: holdfast client revoke laptop7 --reason stolen"})
+    static final class Revoke extends ApiCommand {
+        @Parameters(index = "0", paramLabel = "CLIENT", description = "Its name or id.")
+        private String name = "";
+
+        @Mixin private Confirmation confirmation = new Confirmation();
+
+        @Override
+        int run(ClusterClient cluster, Output output) {
+            ResourceView client = named(cluster, Resource.Type.CLIENT, name);
+            return Revoking.revoke(
+                    cluster,
+                    output,
+                    confirmation,
+                    List.of(PeerIdentity.AGENT + "/" + client.id()),
+                    "Client " + client.name(),
+                    "holdfast client enrol " + client.name());
+        }
+    }
+
+    /** Ends a client's backups. */
+    @Command(
+            name = "retire",
+            description =
+                    "Back a client up no more. Its backups stay, and can be restored until they"
+                            + " expire.",
+            footer = {"", "Example: holdfast client retire laptop7"})
+    static final class Retire extends ApiCommand {
+        @Parameters(index = "0", paramLabel = "CLIENT", description = "Its name or id.")
+        private String name = "";
+
+        @Option(names = "--undo", description = "Back it up again.")
+        private boolean undo;
+
+        @Override
+        int run(ClusterClient cluster, Output output) {
+            ResourceView old =
+                    cluster.read(api -> api.resources(Resource.Type.CLIENT.word())).stream()
+                            .filter(r -> r.name().equals(name) || r.id().toString().equals(name))
+                            .findFirst()
+                            .orElseThrow(() -> missing(Resource.Type.CLIENT, name));
+            ResourceView changed = undo ? old.without("retired") : old.with("retired", "true");
+            Saved<ResourceView> stored = cluster.write(api -> api.putResource(changed));
+            output.saved(
+                    stored,
+                    "Client "
+                            + old.name()
+                            + (undo
+                                    ? " is backed up again."
+                                    : " is retired. Its backups can be restored until they"
+                                            + " expire."));
+            return ExitCode.DONE;
+        }
+    }
+
+    /**
+     * A client in a list: its resource, and how its backups stand.
+     *
+     * @param idle why none will be started by schedule
+     */
+    private record Listed(
+            @JsonUnwrapped ResourceView client,
+            @Nullable Moment lastBackup,
+            @Nullable Moment nextBackup,
+            @Nullable String idle,
+            ClientView.@Nullable Rpo rpo,
+            ClientView.@Nullable Rto rto,
+            ClientView.@Nullable Quota quota,
+            boolean revoked) {
+        ClientView view() {
+            return new ClientView(
+                    client.id(),
+                    client.name(),
+                    lastBackup,
+                    nextBackup,
+                    idle,
+                    rpo,
+                    rto,
+                    quota,
+                    ClientView.Facts.of(ClientResource.of(client.toResource()), revoked));
+        }
+
+        static Listed of(ResourceView client, Optional<ClientView> backups) {
+            return new Listed(
+                    client,
+                    backups.map(ClientView::lastBackup).orElse(null),
+                    backups.map(ClientView::nextBackup).orElse(null),
+                    backups.map(ClientView::idle).orElse(null),
+                    backups.map(ClientView::rpo).orElse(null),
+                    backups.map(ClientView::rto).orElse(null),
+                    backups.map(ClientView::quota).orElse(null),
+                    backups.map(ClientView::facts).filter(ClientView.Facts::revoked).isPresent());
+        }
+    }
+
+    /** {@code 3h, now 25 m}; what would be lost now stands beside what may be. */
+    static String rpo(ClientView.Rpo rpo) {
+        return rpo.target()
+                + (rpo.held() ? ", now " : " MISSED, now ")
+                + Text.seconds(rpo.seconds())
+                + (rpo.problem() == null ? "" : ": " + rpo.problem());
+    }
+
+    /** {@code 1h, takes 12 m}: what a restore has measured stands beside what it may take. */
+    static String rto(ClientView.Rto rto) {
+        return rto.target()
+                + (rto.seconds() == null
+                        ? ", not measured"
+                        : (Boolean.TRUE.equals(rto.held()) ? ", takes " : " MISSED, takes ")
+                                + Text.seconds(rto.seconds()));
+    }
+
+    /** Lists clients. */
+    @Command(
+            name = "list",
+            description =
+                    "List the clients: when each was backed up well last, and when its schedule"
+                            + " does it again.",
+            footer = {"", "Example: holdfast client list --json"})
+    static final class Listing extends ApiCommand {
+        @Override
+        int run(ClusterClient cluster, Output output) {
+            List<ClientView> all = cluster.read(api -> api.clients());
+            if (!output.isJson() && all.stream().allMatch(client -> client.facts() != null)) {
+                output.result(all, table(all));
+                return ExitCode.DONE;
+            }
+            Map<UUID, ClientView> backups = new HashMap<>();
+            all.forEach(c -> backups.put(c.id(), c));
+            List<Listed> clients =
+                    cluster.read(api -> api.resources(Resource.Type.CLIENT.word())).stream()
+                            .map(r -> Listed.of(r, Optional.ofNullable(backups.get(r.id()))))
+                            .toList();
+            output.result(
+                    clients,
+                    output.isJson() ? "" : table(clients.stream().map(Listed::view).toList()));
+            return ExitCode.DONE;
+        }
+
+        private static String table(List<ClientView> clients) {
+            Text.Table table =
+                    new Text.Table(
+                            "CLIENT",
+                            "LAST BACKUP",
+                            "NEXT BACKUP",
+                            "RPO",
+                            "RTO",
+                            "GROUP",
+                            "SOURCE",
+                            "ADDRESS",
+                            "DR ADDRESS",
+                            "CATEGORY",
+                            "OWNER");
+            for (ClientView listed : clients) {
+                ClientView.Facts client = Objects.requireNonNull(listed.facts());
+                table.row(
+                        listed.name() + (client.revoked() ? " (revoked)" : ""),
+                        listed.lastBackup() == null ? "never" : Text.time(listed.lastBackup()),
+                        listed.nextBackup() == null ? "none" : Text.time(listed.nextBackup()),
+                        listed.rpo() == null ? "-" : rpo(listed.rpo()),
+                        listed.rto() == null ? "-" : rto(listed.rto()),
+                        client.group(),
+                        client.sources(),
+                        client.address(),
+                        Objects.requireNonNullElse(client.drAddress(), "-"),
+                        client.critical() ? "critical" : "non-critical",
+                        client.owner());
+            }
+            return table.isEmpty()
+                    ? "No clients yet. Add one: holdfast client add --help"
+                    : table.toString();
+        }
+    }
+}

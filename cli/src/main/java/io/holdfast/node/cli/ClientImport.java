@@ -1,0 +1,353 @@
+package io.holdfast.node.cli;
+
+import io.holdfast.chunk.ClientKeys;
+import io.holdfast.common.config.ConfigException;
+import io.holdfast.node.api.ApiException;
+import io.holdfast.node.api.CertificateApi;
+import io.holdfast.node.api.Counts;
+import io.holdfast.node.api.Requests;
+import io.holdfast.node.api.ResourceView;
+import io.holdfast.node.api.Saved;
+import io.holdfast.node.init.ClientEnrolment;
+import io.holdfast.node.init.DomainShare;
+import io.holdfast.node.resourcefile.HostsFile;
+import io.holdfast.node.resourcefile.Kind;
+import io.holdfast.node.resourcefile.RecordFile;
+import io.holdfast.node.resourcefile.RecordPlan;
+import io.holdfast.standard.ClientResource;
+import io.holdfast.standard.Endpoint;
+import io.holdfast.standard.Resource;
+import io.holdfast.standard.Site;
+import io.holdfast.standard.TextFiles;
+import io.holdfast.transport.pki.Pem;
+import java.io.IOException;
+import java.io.InputStream;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.security.SecureRandom;
+import java.time.Instant;
+import java.time.InstantSource;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Optional;
+import java.util.Set;
+import java.util.UUID;
+import java.util.stream.Collectors;
+import java.util.stream.Gatherers;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * {@code client add --from}: adds the clients of a table. All lines are checked before the first is written; then a batch at a time
+ * is written and printed, since no token can be shown twice. Clients that are there stay as they are, so it may be repeated. Used once.
+ */
+final class ClientImport {
+    private static final int BATCH = 100;
+
+    /** Certificates that are asked for at a time: each is noted in the audit log, and waits for the disk. */
+    private static final int AT_ONCE = 8;
+
+    /**
+     * The options of the command.
+     *
+     * @param defaults for the cells that are empty, by the keys of the fields
+     * @param invite whether lines are printed also where every address has a port
+     */
+    record Wishes(
+            Map<String, String> defaults,
+            boolean invite,
+            Validity validity,
+            @Nullable Path clusterDir,
+            @Nullable Path passphraseFile) {}
+
+    /**
+     * What is shown in JSON.
+     *
+     * @param existing clients of the file that were there before
+     * @param agents folders that were written
+     */
+    private record Done(
+            List<String> added, List<String> existing, List<JoinLine> join, List<String> agents) {}
+
+    private final ClusterClient cluster;
+    private final Output output;
+    private final Wishes wishes;
+    private final Done done =
+            new Done(new ArrayList<>(), new ArrayList<>(), new ArrayList<>(), new ArrayList<>());
+    private final Map<String, DomainShare> shares = new HashMap<>();
+    private final SecureRandom random = new SecureRandom();
+
+    ClientImport(ClusterClient cluster, Output output, Wishes wishes) {
+        this.cluster = cluster;
+        this.output = output;
+        this.wishes = wishes;
+    }
+
+    int run(Path file) throws IOException, ConfigException {
+        List<RecordFile.Entry> rows = HostsFile.parse(file.toString(), read(file), output::note);
+        new RecordFile(rows).warnings(file.toString()).forEach(output::note);
+        List<ResourceView> record = cluster.read(api -> api.resources(null));
+        List<ResourceView> clients = fresh(file, rows, record);
+        if (clients.isEmpty()) {
+            output.result(
+                    done,
+                    (rows.size() == 1
+                                    ? "Its client is"
+                                    : "All " + Text.count(rows.size()) + " clients are")
+                            + " there already; nothing was changed.");
+            return ExitCode.DONE;
+        }
+        for (List<ResourceView> some : batches(clients, Requests.MOST_CHANGES / 10)) {
+            Costs costs = Costs.of(cluster, new Requests.Changes(some, List.of()));
+            if (!costs.forecast().refused().isEmpty()) {
+                throw new Problem(
+                        ExitCode.REFUSED,
+                        costs.refusals().strip(),
+                        "No client was added. Correct that first.");
+            }
+            if (!costs.text().isEmpty()) {
+                output.note(costs.text().strip());
+            }
+        }
+        openShares(clients, record);
+        boolean invites =
+                wishes.invite()
+                        || rows.stream()
+                                .anyMatch(row ->
+                                        Endpoint.parse(
+                                                        given(row)
+                                                                .getOrDefault(
+                                                                        "address", row.name()))
+                                                .port()
+                                                .isEmpty());
+        Saved<?> saved =
+                write(
+                        clients,
+                        invites
+                                ? Optional.of(new Inviting(cluster, wishes.validity()))
+                                : Optional.empty());
+        String sums =
+                added()
+                        + (done.existing().isEmpty()
+                                ? ". "
+                                : ", and "
+                                        + Text.count(done.existing().size())
+                                        + (done.existing().size() == 1
+                                                ? " that was there is left as it is. "
+                                                : " that were there are left as they are. "))
+                        + (invites
+                                ? "Each line is a secret, and works once, until "
+                                        + done.join().getFirst().until()
+                                        + ".\n"
+                                : "Start each agent on its machine: holdfast agent --config FOLDER/agent.json\n");
+        output.note(sums + Output.line(saved).strip());
+        if (output.isJson()) {
+            output.saved(saved.with(done), "");
+        }
+        return ExitCode.DONE;
+    }
+
+    private String added() {
+        int added = done.added().size();
+        return Counts.of(added, "client") + (added == 1 ? " is added" : " are added");
+    }
+
+    private String read(Path file) throws IOException {
+        try (InputStream in =
+                file.toString().equals("-") ? System.in : Files.newInputStream(file)) {
+            byte[] bytes = in.readNBytes(4 * HostsFile.MOST_CHARS + 8);
+            TextFiles.encodingWarning(file.toString(), bytes).ifPresent(output::note);
+            return TextFiles.decode(bytes);
+        }
+    }
+
+    private Map<String, String> given(RecordFile.Entry row) {
+        Map<String, String> given = new HashMap<>(wishes.defaults());
+        given.putAll(row.words());
+        return given;
+    }
+
+    /** The clients that the record does not have. @throws ConfigException with each line that is wrong */
+    private List<ResourceView> fresh(
+            Path file, List<RecordFile.Entry> rows, List<ResourceView> record)
+            throws ConfigException {
+        Set<String> there =
+                record.stream()
+                        .filter(r -> r.type().equals(Resource.Type.CLIENT.word()))
+                        .map(ResourceView::name)
+                        .collect(Collectors.toSet());
+        List<RecordFile.Entry> entries = new ArrayList<>();
+        for (RecordFile.Entry row : rows) {
+            if (there.contains(row.name())) {
+                done.existing().add(row.name());
+            } else {
+                Map<String, String> words =
+                        ClientCommand.completed(given(row), row.name(), cluster);
+                entries.add(new RecordFile.Entry(Kind.CLIENT, row.name(), words, "", row.line()));
+            }
+        }
+        return RecordPlan.of(file.toString(), new RecordFile(entries), record, false, Jobs::newId)
+                .changes()
+                .stream()
+                .map(change -> ResourceView.of(change.resource().toResource(), 0))
+                .toList();
+    }
+
+    /** Once for each dedup domain: a passphrase is asked for once, and takes a second to try. */
+    private void openShares(List<ResourceView> clients, List<ResourceView> record)
+            throws IOException {
+        Set<String> used =
+                clients.stream()
+                        .map(client -> ClientResource.of(client.toResource()).domainKey())
+                        .collect(Collectors.toSet());
+        for (ResourceView key : record) {
+            if (key.type().equals(Resource.Type.DOMAIN_KEY.word()) && used.contains(key.name())) {
+                shares.put(
+                        key.name(),
+                        Enrolment.share(cluster, key.toResource(), wishes.passphraseFile()));
+            }
+        }
+    }
+
+    private ClientKeys keys(ResourceView client) {
+        return Objects.requireNonNull(
+                        shares.get(ClientResource.of(client.toResource()).domainKey()))
+                .newClient(client.id(), random);
+    }
+
+    /** Most of the work, so on all processors. */
+    private Map<UUID, ClientKeys> keys(List<ResourceView> clients) {
+        return clients.parallelStream().collect(Collectors.toMap(ResourceView::id, this::keys));
+    }
+
+    private Saved<?> write(List<ResourceView> clients, Optional<Inviting> inviting)
+            throws IOException {
+        Saved<?> saved = null;
+        try (Output.Progress progress = output.progress()) {
+            for (List<ResourceView> some : batches(clients, BATCH)) {
+                progress.show(
+                        "Added "
+                                + Text.count(done.added().size())
+                                + " of "
+                                + Counts.of(clients.size(), "client"));
+                try {
+                    saved =
+                            inviting.isPresent()
+                                    ? invite(inviting.get(), some, progress)
+                                    : enrol(some, progress);
+                } catch (ApiException | IOException | Problem e) {
+                    progress.note(
+                            added()
+                                    + ". Repeat this for the others. Those of "
+                                    + some.getFirst().name()
+                                    + " to "
+                                    + some.getLast().name()
+                                    + " that it then finds there need: holdfast client enrol NAME");
+                    if (output.isJson() && !done.added().isEmpty()) {
+                        output.result(done, "");
+                    }
+                    throw e;
+                }
+                some.forEach(client -> done.added().add(client.name()));
+            }
+        }
+        return Objects.requireNonNull(saved);
+    }
+
+    private Saved<?> invite(Inviting inviting, List<ResourceView> clients, Output.Progress progress)
+            throws IOException {
+        List<ResourceView> writes = new ArrayList<>();
+        List<JoinLine> lines = new ArrayList<>();
+        Map<UUID, ClientKeys> keys = keys(clients);
+        for (ResourceView client : clients) {
+            Inviting.Draft draft =
+                    inviting.draft(
+                            client,
+                            Objects.requireNonNull(keys.get(client.id())),
+                            List.of(Site.LOCAL, Site.DR));
+            writes.addAll(draft.writes());
+            lines.addAll(draft.lines());
+        }
+        Saved<?> saved = cluster.write(api -> api.change(new Requests.Changes(writes, List.of())));
+        print(
+                progress,
+                "invitation,line",
+                lines.stream().map(line -> line.invitation() + "," + quoted(line.line())));
+        done.join().addAll(lines);
+        return saved;
+    }
+
+    private Saved<?> enrol(List<ResourceView> clients, Output.Progress progress)
+            throws IOException {
+        ClientEnrolment enrolment =
+                new ClientEnrolment(
+                        Objects.requireNonNullElse(
+                                wishes.clusterDir(), cluster.context().clusterDir()),
+                        cluster.identity().root(),
+                        random);
+        Instant now = InstantSource.system().instant();
+        List<ClientEnrolment.Agents> all = new ArrayList<>();
+        Map<UUID, ClientKeys> keys = keys(clients);
+        List<ResourceView> writes = new ArrayList<>();
+        Saved<?> saved;
+        try {
+            for (ResourceView client : clients) {
+                all.add(enrolment.begin(client.id(), ClientResource.of(client.toResource())));
+                all.getLast().seal(Objects.requireNonNull(keys.get(client.id())));
+                writes.add(ResourceView.of(all.getLast().recorded(client.toResource(), now), 0));
+            }
+            saved = cluster.write(api -> api.change(new Requests.Changes(writes, List.of())));
+        } catch (ApiException | IOException e) {
+            // Without certificates these folders serve nobody: 'client enrol' makes new ones.
+            for (ClientEnrolment.Agents agents : all) {
+                agents.undo();
+            }
+            throw e;
+        }
+        List<CertificateApi.AgentToCertify> wanted =
+                all.stream().flatMap(agents -> agents.toCertify().stream()).toList();
+        List<String> chains =
+                cluster.poll(api ->
+                        wanted.stream()
+                                .gather(Gatherers.mapConcurrent(AT_ONCE, api::certifyAgent))
+                                .toList());
+        for (ClientEnrolment.Agents agents : all) {
+            agents.certify((id, site) ->
+                    Pem.certificates(
+                            chains.get(
+                                    wanted.indexOf(
+                                            new CertificateApi.AgentToCertify(id, site.word())))));
+        }
+        List<String> folders =
+                all.stream()
+                        .flatMap(agents -> agents.folders().stream())
+                        .map(Path::toString)
+                        .toList();
+        print(progress, "folder", folders.stream().map(ClientImport::quoted));
+        done.agents().addAll(folders);
+        return saved;
+    }
+
+    /** Rows of a table in CSV, below its head where they are the first. */
+    private void print(Output.Progress progress, String head, Stream<String> rows) {
+        if (!output.isJson()) {
+            progress.close();
+            output.result(
+                    done,
+                    rows.collect(
+                            Collectors.joining(
+                                    "\n", done.added().isEmpty() ? head + "\n" : "", "\n")));
+        }
+    }
+
+    private static String quoted(String cell) {
+        return '"' + cell.replace("\"", "\"\"") + '"';
+    }
+
+    private static <T> List<List<T>> batches(List<T> all, int size) {
+        return all.stream().gather(Gatherers.windowFixed(size)).toList();
+    }
+}

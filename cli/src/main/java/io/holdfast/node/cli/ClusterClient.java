@@ -1,0 +1,536 @@
+package io.holdfast.node.cli;
+
+import io.holdfast.modeswitch.SiteRole;
+import io.holdfast.node.api.ApiException;
+import io.holdfast.node.api.HealthView;
+import io.holdfast.node.api.NodeApi;
+import io.holdfast.node.api.SitesView;
+import io.holdfast.node.client.RestClient;
+import io.holdfast.node.config.NodeStart;
+import io.holdfast.node.init.OperatorContext;
+import io.holdfast.standard.Epoch;
+import io.holdfast.standard.FormatException;
+import io.holdfast.standard.Site;
+import io.holdfast.transport.auth.TlsIdentity;
+import io.holdfast.transport.tls.PeerIdentity;
+import io.holdfast.transport.tls.TlsMaterial;
+import java.io.IOException;
+import java.net.InetSocketAddress;
+import java.net.Socket;
+import java.net.URI;
+import java.net.http.HttpClient;
+import java.net.http.HttpConnectTimeoutException;
+import java.time.Duration;
+import java.time.InstantSource;
+import java.util.ArrayList;
+import java.util.Comparator;
+import java.util.List;
+import java.util.Objects;
+import java.util.Set;
+import java.util.concurrent.ExecutionException;
+import java.util.concurrent.ExecutorCompletionService;
+import java.util.concurrent.ExecutorService;
+import java.util.concurrent.Executors;
+import java.util.concurrent.Future;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.locks.LockSupport;
+import java.util.function.Consumer;
+import java.util.function.Function;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
+import javax.net.ssl.SSLException;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * A cluster as the operator's context names it. Every node is asked for its health first, all at
+ * once, so that a dead or frozen one costs no time; then the best node is asked: of the highest epoch,
+ * one that takes writes before one that does not. For one thread.
+ */
+final class ClusterClient implements AutoCloseable {
+    /** Said beside pieces that another node than the leader has listed. */
+    private static final String BEHIND =
+            "The active site has not answered this: there may be newer backups. See: holdfast status";
+
+    /** How long to wait for slower nodes once one that takes writes has answered. */
+    private static final Duration GRACE = Duration.ofMillis(400);
+
+    /** The same, once any other one has: the active site may just be busy. */
+    private static final Duration STANDBY_GRACE = Duration.ofMillis(1_500);
+
+    /** By then a node that is down has refused the connection, or did not take it. */
+    private static final Duration USUAL = Duration.ofSeconds(4);
+
+    /** How long a node that took the connection is waited for when no other one answers. */
+    private static final Duration BUSY = Duration.ofSeconds(30);
+
+    /** How long a node that leads is polled without asking the others whether it still does. */
+    private static final Duration TRUSTED = Duration.ofSeconds(3);
+
+    private static final int PROBE_MILLIS = 1_000;
+
+    /** How long a site between two roles is waited for: an election and a confirmation take seconds. */
+    private static final Duration SETTLING = Duration.ofSeconds(20);
+
+    private static final long PAUSE_MILLIS = 500;
+
+    /** Roles that a site leaves by itself, as a rule; none of them takes writes. */
+    private static final Set<String> PASSING =
+            Stream.of(SiteRole.BOOT, SiteRole.AWAIT_CONFIRM, SiteRole.SEALING, SiteRole.PROMOTING)
+                    .map(SiteRole::name)
+                    .collect(Collectors.toUnmodifiableSet());
+
+    private static final String STANDBY = "STANDBY";
+    private static final String HANGS =
+            ": takes connections, and has not answered for "
+                    + BUSY.toSeconds()
+                    + " s: very busy, or it hangs.";
+    private static final String NEXT_WHEN_IT_HANGS =
+            "Ask again; look there what it does, and start it anew if it hangs.";
+
+    private OperatorContext context;
+    private final TlsMaterial tls;
+    private final HttpClient pool;
+    private final long answerBytes = Hosted.isCurrent() ? Hosted.ANSWER_BYTES : Long.MAX_VALUE;
+    private final Consumer<String> notes;
+
+    /** The node that took writes when all were last asked, at {@link #lookedNanos}. */
+    private @Nullable Seen leader;
+
+    private long lookedNanos;
+
+    ClusterClient(OperatorContext context, TlsMaterial tls, Consumer<String> notes) {
+        this.notes = notes;
+        this.context = context;
+        this.tls = tls;
+        this.pool = TlsIdentity.pool(tls);
+    }
+
+    /**
+     * Opens the operator's identity.
+     *
+     * @param notes takes lines for people: what is waited for
+     * @throws Problem when it has expired, or is an agent's or a storage's
+     */
+    static ClusterClient open(OperatorContext context, Consumer<String> notes) throws IOException {
+        TlsMaterial tls = TlsMaterial.load(context.identity());
+        if (Set.of(PeerIdentity.AGENT, PeerIdentity.STORAGE).contains(tls.identity().role())) {
+            // A node would hang up without a word, and raise an alarm.
+            throw new Problem(
+                    ExitCode.REFUSED,
+                    "The certificate in "
+                            + context.identity()
+                            + " is of role "
+                            + tls.identity().role()
+                            + ", which may give no command; nothing was done.",
+                    "Use an operator's context: --context FILE. For a new one: holdfast operator add --help.");
+        }
+        java.time.Instant end = tls.chain().get(0).getNotAfter().toInstant();
+        if (InstantSource.system().instant().isAfter(end)) {
+            throw new Problem(
+                    ExitCode.FAILED,
+                    "The certificate of operator "
+                            + context.operator()
+                            + " expired at "
+                            + end
+                            + ".",
+                    "Renew it with the passphrase: holdfast certificates renew.");
+        }
+        return new ClusterClient(context, tls, notes);
+    }
+
+    /** Tells the person something beside the result. */
+    void note(String line) {
+        notes.accept(line);
+    }
+
+    OperatorContext context() {
+        return context;
+    }
+
+    /** The operator's key and certificate. */
+    TlsMaterial identity() {
+        return tls;
+    }
+
+    /**
+     * A node and what it said of itself.
+     *
+     * @param health absent when it did not answer
+     * @param silent whether it did not answer, and did not refuse the connection, either
+     */
+    record Seen(
+            OperatorContext.Node node, NodeApi api, @Nullable HealthView health, boolean silent) {
+        boolean answered() {
+            return health != null;
+        }
+
+        boolean writable() {
+            return health != null && health.writable();
+        }
+
+        long epoch() {
+            try {
+                return health == null ? -1 : Epoch.parse(health.epoch()).encoded();
+            } catch (FormatException e) {
+                return 0;
+            }
+        }
+    }
+
+    /**
+     * Asks nodes for their health at once; the best first, those without an answer last. While none answers,
+     * one that took the connection is waited for: busy is not down.
+     */
+    List<Seen> look(List<OperatorContext.Node> nodes) {
+        List<Seen> seen = new ArrayList<>();
+        try (ExecutorService threads = Executors.newVirtualThreadPerTaskExecutor()) {
+            ExecutorCompletionService<Seen> answers = new ExecutorCompletionService<>(threads);
+            List<Future<Seen>> asked = new ArrayList<>();
+            for (OperatorContext.Node node : nodes) {
+                asked.add(answers.submit(() -> ask(node)));
+            }
+            long began = System.nanoTime();
+            long deadline = began + USUAL.toNanos();
+            while (seen.size() < nodes.size()) {
+                Future<Seen> answer =
+                        answers.poll(deadline - System.nanoTime(), TimeUnit.NANOSECONDS);
+                if (answer == null) {
+                    if (deadline - began > USUAL.toNanos()
+                            || seen.stream().anyMatch(Seen::answered)) {
+                        break;
+                    }
+                    notes.accept(
+                            names(silent(nodes, seen))
+                                    + ": takes connections, and has not answered for "
+                                    + USUAL.toSeconds()
+                                    + " s: busy. Waiting (Ctrl-C ends).");
+                    deadline = began + BUSY.toNanos();
+                    continue;
+                }
+                Seen one = answer.get();
+                seen.add(one);
+                if (one.answered()) {
+                    Duration grace = one.writable() ? GRACE : STANDBY_GRACE;
+                    deadline = Math.min(deadline, System.nanoTime() + grace.toNanos());
+                }
+            }
+            asked.forEach(a -> a.cancel(true));
+        } catch (InterruptedException e) {
+            Thread.currentThread().interrupt();
+        } catch (ExecutionException e) {
+            throw new IllegalStateException("asking for health never fails", e);
+        }
+        seen.addAll(silent(nodes, seen));
+        seen.sort(
+                Comparator.comparing(Seen::answered)
+                        .thenComparingLong(Seen::epoch)
+                        .thenComparing(Seen::writable)
+                        .reversed());
+        seen.stream()
+                .limit(1)
+                .filter(s -> s.writable() || isAhead(s))
+                .map(Seen::health)
+                .filter(Objects::nonNull)
+                .map(HealthView::sites)
+                .filter(Objects::nonNull)
+                .forEach(this::learn);
+        leader = seen.stream().limit(1).filter(Seen::writable).findFirst().orElse(null);
+        lookedNanos = System.nanoTime();
+        return seen;
+    }
+
+    /** Whether a node that does not lead knows more nodes than the context: the leader may be among them. */
+    private boolean isAhead(Seen node) {
+        HealthView health = node.health();
+        return health != null
+                && health.sites() != null
+                && context.with(health.sites()).nodes().containsAll(context.nodes());
+    }
+
+    /** Keeps in the context whom to ask: on the day that local is lost, nobody there tells where DR is. */
+    void learn(SitesView sites) {
+        OperatorContext now = context.with(sites);
+        if (now.equals(context) || now.nodes().isEmpty()) {
+            return;
+        }
+        context = now;
+        try {
+            now.save();
+        } catch (IOException e) {
+            notes.accept(
+                    "The cluster's sites have changed, and "
+                            + now.file()
+                            + " cannot be written ("
+                            + e.getMessage()
+                            + "): with it, a failover may not find site dr.");
+        }
+    }
+
+    /** Those of which nothing is known yet. */
+    private List<Seen> silent(List<OperatorContext.Node> nodes, List<Seen> seen) {
+        return nodes.stream()
+                .filter(n -> seen.stream().noneMatch(s -> s.node().equals(n)))
+                .map(n -> new Seen(n, client(n).api(), null, true))
+                .toList();
+    }
+
+    private RestClient client(OperatorContext.Node node) {
+        return RestClient.of(pool, new TlsIdentity(tls), node.rest()).reading(answerBytes);
+    }
+
+    private Seen ask(OperatorContext.Node node) {
+        RestClient client = client(node);
+        NodeApi api = client.api();
+        while (true) {
+            try {
+                return new Seen(node, api, client.health(BUSY), false);
+            } catch (ApiException e) {
+                if (!(e.getCause() instanceof HttpConnectTimeoutException)
+                        || !takesConnections(node)) {
+                    return new Seen(node, api, null, false);
+                }
+                // It had no time for the handshake: whoever waits for it interrupts this.
+            }
+        }
+    }
+
+    private static boolean takesConnections(OperatorContext.Node node) {
+        URI at = URI.create("https://" + node.rest());
+        try (Socket socket = new Socket()) {
+            socket.connect(new InetSocketAddress(at.getHost(), at.getPort()), PROBE_MILLIS);
+            return true;
+        } catch (IOException e) {
+            return false;
+        }
+    }
+
+    /** Asks every node in turn until one answers. What a node refuses for good is not asked again. */
+    <T> T read(Function<NodeApi, T> call) {
+        return inTurn(look(context.nodes()), call);
+    }
+
+    /** As {@link #read}, for what is asked again and again: an answer may be of a node that led until seconds ago. */
+    <T> T poll(Function<NodeApi, T> call) {
+        Seen known = leader;
+        if (known != null && System.nanoTime() - lookedNanos < TRUSTED.toNanos()) {
+            try {
+                return call.apply(known.api());
+            } catch (ApiException e) {
+                // All nodes are asked, and what they say counts.
+            }
+        }
+        return read(call);
+    }
+
+    /**
+     * Reads what must be the newest from the node that leads the active site. Only without one, another node is asked, and
+     * the person is told: its catalog may be behind.
+     *
+     * @param patient whether a leader is waited for as long as a write would wait for one
+     */
+    <T> T readNewest(boolean patient, Function<NodeApi, T> call) {
+        List<Seen> nodes = look(context.nodes());
+        long began = System.nanoTime();
+        while (patient
+                && !nodes.getFirst().writable()
+                && mayLeadSoon(nodes)
+                && System.nanoTime() - began < SETTLING.toNanos()) {
+            LockSupport.parkNanos(TimeUnit.MILLISECONDS.toNanos(PAUSE_MILLIS));
+            nodes = look(context.nodes());
+        }
+        if (nodes.getFirst().writable()) {
+            return call.apply(nodes.getFirst().api());
+        }
+        T answer = inTurn(nodes, call);
+        notes.accept(BEHIND);
+        return answer;
+    }
+
+    /**
+     * Asks nodes in turn until one accepts. A refusal by a node that takes writes is final; so is an
+     * unknown outcome, because the next node might do it a second time. While the site is between two
+     * roles, as after the loss of a leader, nothing was done: it is asked again for a while.
+     */
+    <T> T write(Function<NodeApi, T> call) {
+        long began = System.nanoTime();
+        for (boolean told = false; ; told = true) {
+            try {
+                return inTurn(look(context.nodes()), call);
+            } catch (ApiException e) {
+                if (!isPassing(e) || System.nanoTime() - began > SETTLING.toNanos()) {
+                    throw e;
+                }
+                if (!told) {
+                    notes.accept(
+                            "The active site is "
+                                    + e.mode()
+                                    + ": it finds out who leads. Waiting for up to "
+                                    + SETTLING.toSeconds()
+                                    + " s (Ctrl-C ends).");
+                }
+            }
+            try {
+                Thread.sleep(PAUSE_MILLIS);
+            } catch (InterruptedException e) {
+                Thread.currentThread().interrupt();
+                throw new Problem(
+                        ExitCode.FAILED, "Interrupted while waiting for the active site.", "");
+            }
+        }
+    }
+
+    /** Whether, beside a node that answers, one is busy, or of an active site that finds out who leads. */
+    private static boolean mayLeadSoon(List<Seen> nodes) {
+        return nodes.getFirst().answered()
+                && nodes.stream()
+                        .anyMatch(n -> {
+                            HealthView health = n.health();
+                            return health == null
+                                    ? n.silent()
+                                    : health.role().equals("ACTIVE")
+                                            || PASSING.contains(health.role());
+                        });
+    }
+
+    private static boolean isPassing(ApiException e) {
+        return e.kind() == ApiException.Kind.REFUSED
+                && e.mode() != null
+                && PASSING.contains(e.mode());
+    }
+
+    /** The nodes that a failover may be asked of: those of the site that is to take over. */
+    List<Seen> standby(Site site) {
+        List<Seen> nodes = look(context.nodes(site));
+        if (nodes.isEmpty()) {
+            throw new Problem(
+                    ExitCode.FAILED,
+                    "The context of cluster "
+                            + context.name()
+                            + " lists no node of site "
+                            + site.word()
+                            + ".",
+                    "Name one with --host, or the other site with --site. A cluster of one site has nowhere to fail over to.");
+        }
+        if (!nodes.get(0).answered()) {
+            if (nodes.get(0).silent()) {
+                throw new Problem(ExitCode.FAILED, names(nodes) + HANGS, NEXT_WHEN_IT_HANGS);
+            }
+            throw new Problem(
+                    ExitCode.FAILED,
+                    "No node of site "
+                            + site.word()
+                            + " answers at "
+                            + String.join(
+                                    ", ",
+                                    context.nodes(site).stream()
+                                            .map(n -> n.rest().toString())
+                                            .toList())
+                            + ".",
+                    "Start it there: " + NodeStart.command(nodes.getFirst().node().id()) + ".");
+        }
+        return nodes.stream().filter(Seen::answered).toList();
+    }
+
+    private <T> T inTurn(List<Seen> nodes, Function<NodeApi, T> call) {
+        ApiException best = null;
+        for (Seen node : nodes) {
+            try {
+                return call.apply(node.api());
+            } catch (ApiException e) {
+                boolean final_ =
+                        switch (e.kind()) {
+                            case UNAVAILABLE -> false;
+                            case REFUSED, STALE_EPOCH ->
+                                    node.writable() || e.isForbidden() || e.isWaiting();
+                            case NOT_FOUND, USAGE, FAILED, UNKNOWN -> true;
+                        };
+                if (final_) {
+                    throw e;
+                }
+                if (best == null
+                        || isPassing(e)
+                        || best.kind() == ApiException.Kind.UNAVAILABLE
+                                && (e.kind() != ApiException.Kind.UNAVAILABLE || isDistrust(e))) {
+                    best = e;
+                }
+            }
+        }
+        if (best == null) {
+            throw new IllegalStateException("a context names at least one node");
+        }
+        List<Seen> silent = nodes.stream().filter(Seen::silent).toList();
+        if (activeSiteIsAway(best, nodes) && !silent.isEmpty()) {
+            List<Seen> now = new ArrayList<>(look(silent.stream().map(Seen::node).toList()));
+            if (now.stream().anyMatch(Seen::answered)) {
+                nodes.stream().filter(n -> !n.silent()).forEach(now::add);
+                return inTurn(now, call);
+            }
+        }
+        if (best.kind() == ApiException.Kind.UNAVAILABLE
+                && nodes.stream().noneMatch(Seen::answered)) {
+            if (!silent.isEmpty()) {
+                throw new ApiException(best.kind(), names(silent) + HANGS, NEXT_WHEN_IT_HANGS);
+            }
+            boolean distrusted = isDistrust(best);
+            throw new ApiException(
+                    ApiException.Kind.UNAVAILABLE,
+                    "No node of cluster "
+                            + context.name()
+                            + (distrusted
+                                    ? " lets operator " + context.operator() + " in ("
+                                    : " answers (")
+                            + names(nodes)
+                            + "). "
+                            + best.getMessage(),
+                    distrusted
+                            ? "If that operator was revoked, another one makes new keys: holdfast"
+                                    + " operator add "
+                                    + context.operator()
+                                    + "; or name another --context."
+                            : "Start one: "
+                                    + NodeStart.command(nodes.getFirst().node().id())
+                                    + "; or name another --context. A start takes some seconds.");
+        }
+        throw activeSiteIsAway(best, nodes)
+                ? new ApiException(
+                        best.kind(),
+                        best.getMessage(),
+                        "No node of the active site answers ("
+                                + names(nodes.stream().filter(n -> !n.answered()).toList())
+                                + "): start one, or, when that site is lost: holdfast failover",
+                        best.epoch(),
+                        best.mode(),
+                        best)
+                : best;
+    }
+
+    /** Whether a node was reached, and one of the two did not accept the other's certificate. */
+    private static boolean isDistrust(ApiException e) {
+        return e.getCause() instanceof SSLException;
+    }
+
+    /**
+     * Whether a standby did not do what the active site does, or cannot yet, because it has not received the
+     * record; and nobody there answers.
+     */
+    private static boolean activeSiteIsAway(ApiException answer, List<Seen> nodes) {
+        return (answer.kind() == ApiException.Kind.REFUSED
+                        || answer.kind() == ApiException.Kind.UNAVAILABLE)
+                && STANDBY.equals(answer.mode())
+                && nodes.stream()
+                        .filter(n -> n.node().site() != Site.WITNESS)
+                        .map(Seen::health)
+                        .filter(Objects::nonNull)
+                        .allMatch(health -> health.role().equals(STANDBY));
+    }
+
+    private static String names(List<Seen> nodes) {
+        return String.join(
+                ", ", nodes.stream().map(n -> n.node().id() + " " + n.node().rest()).toList());
+    }
+
+    @Override
+    public void close() {
+        pool.shutdownNow();
+    }
+}

@@ -1,0 +1,51 @@
+package io.holdfast.node.cli;
+
+import io.holdfast.node.api.ResourceView;
+import io.holdfast.node.resourcefile.Kind;
+import io.holdfast.node.resourcefile.RecordFile;
+import io.holdfast.node.resourcefile.RecordSchema;
+import java.util.List;
+import picocli.CommandLine.Command;
+import picocli.CommandLine.Option;
+
+/** Prints the resource DB as a file. */
+@Command(
+        name = "export",
+        description = {
+            "Print clients, groups, schedules, policies, devices, catalogs and Replication rows as"
+                    + " a file: to read, to keep in git, to change and apply.",
+            "Keys, operators, revocations and reports are not in it: programs write them."
+        },
+        footer = {
+            "",
+            "Example: holdfast export > cluster.yaml",
+            "         holdfast export --schema > cluster.schema.json",
+            "An editor completes and checks the file when its first line is:",
+            "# yaml-language-server: $schema=cluster.schema.json"
+        })
+final class ExportCommand extends ApiCommand {
+    @Option(names = "--schema", description = "Print the JSON schema of the file instead.")
+    private boolean schema;
+
+    @Override
+    int run(ClusterClient cluster, Output output) {
+        if (schema) {
+            output.result(
+                    RecordSchema.of(), io.holdfast.node.client.ApiJson.pretty(RecordSchema.of()));
+            return ExitCode.DONE;
+        }
+        List<ResourceView> record =
+                cluster.read(api -> api.resources(null)).stream()
+                        .filter(r -> Kind.of(ResourceView.typeOf(r.type())).isPresent())
+                        .toList();
+        output.result(
+                record,
+                RecordFile.print(
+                        record.stream().map(ResourceView::toResource).toList(),
+                        List.of(
+                                "The resource DB of cluster " + cluster.context().name() + ".",
+                                "What a change would do: holdfast apply -f FILE --dry-run",
+                                "A comment directly above an entry is kept with it.")));
+        return ExitCode.DONE;
+    }
+}

@@ -1,0 +1,447 @@
+package io.holdfast.node.cli;
+
+import com.google.protobuf.ByteString;
+import io.holdfast.agent.orders.GroupOrders;
+import io.holdfast.agent.proto.v1.SettingsDocument;
+import io.holdfast.chunk.Reference;
+import io.holdfast.node.api.ApiException;
+import io.holdfast.node.api.Counts;
+import io.holdfast.node.api.GroupRestoreApi.DeviceResult;
+import io.holdfast.node.api.GroupRestoreApi.GroupPlan;
+import io.holdfast.node.api.GroupRestoreApi.GroupRestore;
+import io.holdfast.node.api.GroupRestoreApi.GroupRule;
+import io.holdfast.node.api.GroupRestoreApi.GroupStart;
+import io.holdfast.node.api.GroupRestoreApi.GroupState;
+import io.holdfast.node.api.GroupRestoreApi.ReferenceBackup;
+import io.holdfast.node.api.NodeApi;
+import io.holdfast.node.api.PieceView;
+import io.holdfast.node.api.Protection;
+import io.holdfast.node.api.ResourceView;
+import io.holdfast.node.api.Saved;
+import io.holdfast.node.init.Granting;
+import io.holdfast.node.init.RecordedKey;
+import io.holdfast.standard.ClientResource;
+import io.holdfast.standard.Resource;
+import io.holdfast.standard.Site;
+import io.holdfast.standard.TagRule;
+import io.holdfast.standard.TimeSpan;
+import io.holdfast.transport.wire.Wire;
+import java.io.IOException;
+import java.nio.file.Path;
+import java.security.SecureRandom;
+import java.time.Instant;
+import java.util.ArrayList;
+import java.util.Base64;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+import java.util.UUID;
+import java.util.function.Predicate;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
+import picocli.CommandLine.Command;
+import picocli.CommandLine.Option;
+
+/** Restores the settings of reference devices to all devices of a group (F94). */
+@Command(
+        name = "restore",
+        description = {
+            "Give each device of a group the settings of the reference device that has its tag, as one job.",
+            "Only a tag in the record counts. Settings that the group was not given last time are shown, and sent only when --piece names their backup.",
+            "Exit code 0: every device has them. 6: some have not. 1: none has."
+        },
+        footer = {
+            "",
+            "Example: holdfast group restore --from 'Model house' --to 'New houses' --dry-run",
+            "         holdfast group restore --from 'Model house' --to 'New houses' \\",
+            "             --piece 0192f0c4-5b1e-7a30-9c2d-41e8b7a6d503",
+            "         holdfast group restore --from 'Model house' --to 'New houses' \\",
+            "             --match 'Acme * User info: South=model-south'"
+        })
+final class GroupRestoreCommand extends ApiCommand {
+    @Option(
+            names = "--from",
+            required = true,
+            paramLabel = "GROUP",
+            description =
+                    "The reference devices; the newest backup of each is used, unless --piece or --at says another.")
+    private String from = "";
+
+    @Option(
+            names = "--to",
+            required = true,
+            paramLabel = "GROUP",
+            description = "The devices whose settings are replaced.")
+    private String to = "";
+
+    @Option(
+            names = "--match",
+            paramLabel = "PATTERN=CLIENT",
+            description =
+                    "Devices whose tag fits the pattern get the settings of this reference device; * stands for any characters."
+                            + " The first rule that fits decides, and then equal tags do. May be repeated.")
+    private List<String> matches = List.of();
+
+    @Option(
+            names = "--at",
+            paramLabel = "TIME",
+            description = "The settings as they were then: yesterday, 2026-12-19, or 3h or 2d ago.")
+    private @Nullable String at;
+
+    @Option(
+            names = "--piece",
+            paramLabel = "PIECE",
+            description =
+                    "A backup of a reference device whose settings you have seen, and want sent; its whole id. May be repeated.")
+    private List<UUID> seen = List.of();
+
+    @Option(
+            names = "--lines",
+            description =
+                    "Show the lines that differ from what the group was given last, secrets too. Needs the passphrase, also in a dry run. Default: at a terminal, but not in a dry run.")
+    private boolean lines;
+
+    @Option(
+            names = {"-n", "--dry-run"},
+            description =
+                    "Only ask each device for its tag, and say what it would get. Needs no passphrase.")
+    private boolean dryRun;
+
+    @Option(
+            names = "--retry-for",
+            paramLabel = "TIME",
+            description =
+                    "Try devices that do not answer again for so long, up to 7d. Default: 10m; in a dry run, 0s.")
+    private @Nullable String retryFor;
+
+    @Option(
+            names = "--wait",
+            negatable = true,
+            defaultValue = "true",
+            fallbackValue = "true",
+            description = "Wait for the outcome. Default: yes.")
+    private boolean waits;
+
+    @Option(names = "--reason", paramLabel = "TEXT", description = "Why, for the audit.")
+    private @Nullable String reason;
+
+    @Option(
+            names = "--passphrase-file",
+            paramLabel = "FILE",
+            description = "First line: the passphrase that opens the data key. Default: ask.")
+    private @Nullable Path passphraseFile;
+
+    @Override
+    int run(ClusterClient cluster, Output output) throws Exception {
+        long retrySeconds =
+                TimeSpan.parse(retryFor != null ? retryFor : dryRun ? "0s" : "10m").toSeconds();
+        List<ResourceView> clients =
+                cluster.read(api -> api.resources(Resource.Type.CLIENT.word()));
+        List<Resource> models = devices(clients, from, TagRule.MOST_REFERENCES);
+        List<Resource> devices = devices(clients, to, GroupPlan.MOST_DEVICES);
+        List<PieceView> pieces = pieces(cluster, models);
+        List<TagRule> rules =
+                rules(
+                        models.stream().map(Resource::name).toList(),
+                        pieces.stream().map(GroupRestoreCommand::tag).toList(),
+                        matches);
+        for (int i = 0; i < pieces.size(); i++) {
+            PieceView piece = pieces.get(i);
+            output.note(
+                    "Reference %s, as of %s%s: %s"
+                            .formatted(
+                                    models.get(i).name(),
+                                    Text.time(piece.backupTime()),
+                                    piece.protection() == Protection.UNPROTECTED
+                                            ? " (not at the other site)"
+                                            : "",
+                                    tag(piece)));
+        }
+
+        List<Reference> roots = dryRun && !lines ? List.of() : reviewed(cluster, pieces, output);
+        UUID id = Jobs.newId();
+        GroupOrders.Maker maker = new GroupOrders.Maker(id, new SecureRandom());
+        String order =
+                dryRun
+                        ? null
+                        : base64(
+                                maker.sign(roots, rules, Instant.now(), cluster.identity())
+                                        .toByteString());
+        GroupPlan plan =
+                new GroupPlan(
+                        id,
+                        from,
+                        to,
+                        pieces.stream().map(PieceView::piece).toList(),
+                        at != null,
+                        rules.stream().map(GroupRule::of).toList(),
+                        retrySeconds,
+                        order,
+                        dryRun ? List.of() : keys(maker, devices, output));
+        cluster.write(api -> api.prepareGroupRestore(plan)).result().references().stream()
+                .filter(ReferenceBackup::revoked)
+                .forEach(one ->
+                        output.note(
+                                "! Reference device "
+                                        + one.client()
+                                        + " was revoked after this backup."));
+        Saved<GroupRestore> started =
+                cluster.write(api -> api.startGroupRestore(new GroupStart(id, reason)));
+        output.note(
+                "Job "
+                        + id
+                        + " asks "
+                        + Counts.of(started.result().size(), "device")
+                        + ". "
+                        + Output.line(started).strip());
+        return GroupRestoresCommand.show(
+                waits ? GroupRestoresCommand.await(cluster, id, output) : started.result(),
+                false,
+                output);
+    }
+
+    private static List<Resource> devices(List<ResourceView> clients, String group, int most) {
+        List<Resource> devices =
+                clients.stream()
+                        .map(ResourceView::toResource)
+                        .filter(resource -> {
+                            ClientResource client = ClientResource.of(resource);
+                            return client.group().equals(group)
+                                    && client.isDevice()
+                                    && !client.retired();
+                        })
+                        .toList();
+        if (devices.isEmpty()) {
+            throw new Problem(
+                    ExitCode.FAILED,
+                    "There is no device in a group '" + group + "'; nothing was started.",
+                    "See: holdfast client list. To add one: holdfast client add NAME --method settings --group GROUP");
+        }
+        if (devices.size() > most) {
+            throw new Problem(
+                    ExitCode.FAILED,
+                    "Group '%s' has %,d devices, and may have %,d here; nothing was started."
+                            .formatted(group, devices.size(), most),
+                    "Are --from and --to the right way round? Else move some to another group.");
+        }
+        return devices;
+    }
+
+    /** One backup of each reference: the one that was named, else the newest. */
+    private List<PieceView> pieces(ClusterClient cluster, List<Resource> models) {
+        long until = at == null ? Long.MAX_VALUE : PointInTime.micros(at);
+        Predicate<PieceView> usable =
+                piece ->
+                        isKept(piece)
+                                && piece.backupTime().micros() <= until
+                                && !tag(piece).isEmpty();
+        Map<UUID, PieceView> named = new HashMap<>();
+        for (UUID id : Set.copyOf(seen)) {
+            PieceView piece = cluster.read(api -> api.piece(id));
+            if (!usable.test(piece)
+                    || models.stream().noneMatch(model -> model.id().equals(piece.client()))
+                    || named.put(piece.client(), piece) != null) {
+                throw new Problem(
+                        ExitCode.USAGE,
+                        "Piece %s of %s cannot be a reference here; nothing was started."
+                                .formatted(id, piece.clientName()),
+                        "Name at most one backup of each device in '%s', one that is still kept%s. See: holdfast pieces"
+                                .formatted(from, at == null ? "" : " and not later than --at"));
+            }
+        }
+        return models.stream()
+                .map(model ->
+                        Optional.ofNullable(named.get(model.id()))
+                                .or(() ->
+                                        PiecePages.of(
+                                                        model.id().toString(),
+                                                        filter ->
+                                                                cluster.readNewest(
+                                                                        true,
+                                                                        api -> api.pieces(filter)))
+                                                .filter(usable)
+                                                .findFirst())
+                                .orElseThrow(() -> noBackup(model.name(), at)))
+                .toList();
+    }
+
+    private static boolean isKept(PieceView piece) {
+        return !List.of("EXPIRED", "LOST").contains(piece.state());
+    }
+
+    /** A backup that is made now would not be of an earlier time. */
+    static Problem noBackup(String model, @Nullable String at) {
+        return new Problem(
+                ExitCode.FAILED,
+                "Reference device "
+                        + model
+                        + " has no backup"
+                        + (at == null ? "" : " of that time or before")
+                        + "; nothing was started.",
+                at == null
+                        ? "Back it up: holdfast backup " + model
+                        : "Name a later time, or leave out --at. See its backups: holdfast pieces --client "
+                                + model);
+    }
+
+    private static String tag(PieceView piece) {
+        return piece.optional().getOrDefault(TagRule.FIELD, "");
+    }
+
+    /**
+     * The rules that were typed, and then one for each reference's own tag.
+     *
+     * @param tags of the references, in the order of their names
+     * @throws Problem where two references have one tag, and no rule chooses: one of them may be lying
+     */
+    static List<TagRule> rules(List<String> names, List<String> tags, List<String> matches) {
+        List<TagRule> typed = new ArrayList<>();
+        for (String match : matches) {
+            int sign = match.lastIndexOf('=');
+            int reference = names.indexOf(match.substring(sign + 1));
+            if (sign <= 0 || reference < 0) {
+                throw new Problem(
+                        ExitCode.USAGE,
+                        "'" + match + "' is no rule; nothing was started.",
+                        "Write PATTERN=CLIENT, with one of these: "
+                                + String.join(", ", names)
+                                + ".");
+            }
+            typed.add(new TagRule(match.substring(0, sign), true, reference));
+        }
+        List<TagRule> rules = new ArrayList<>(typed);
+        for (int i = 0; i < tags.size(); i++) {
+            String tag = tags.get(i);
+            if (TagRule.choose(typed, tag).isPresent()) {
+                continue;
+            }
+            if (tags.lastIndexOf(tag) != i) {
+                throw new Problem(
+                        ExitCode.FAILED,
+                        "Reference devices %s and %s both have the tag '%s'; nothing was started."
+                                .formatted(names.get(i), names.get(tags.lastIndexOf(tag)), tag),
+                        "Find out which is right, and choose it with --match, or move the other to another group.");
+            }
+            rules.add(new TagRule(tag, false, i));
+        }
+        return rules;
+    }
+
+    /**
+     * Opens the references, and says how each differs from what the group was given last. The passphrase proves, too, that each
+     * has the tag that the catalog shows.
+     *
+     * @throws Problem where one differs, and nobody has named it: its device may be stolen
+     */
+    private List<Reference> reviewed(ClusterClient cluster, List<PieceView> pieces, Output output)
+            throws IOException {
+        List<Granting> sealed = new ArrayList<>(cluster.read(api -> Granting.prepare(api, pieces)));
+        List<GroupRestore> jobs = cluster.read(NodeApi::groupRestores);
+        for (PieceView piece : pieces) {
+            givenLast(jobs, to, piece.clientName())
+                    .flatMap(given -> ifKept(cluster, given))
+                    .filter(given -> given.piece().client().equals(piece.client()))
+                    .ifPresent(sealed::add);
+        }
+        List<Reference> roots = Granting.roots(sealed, Passphrases.read(passphraseFile, false));
+        Map<UUID, SettingsDocument> before = new HashMap<>();
+        for (int i = pieces.size(); i < sealed.size(); i++) {
+            before.put(sealed.get(i).piece().client(), sealed.get(i).settings(roots.get(i)));
+        }
+        boolean withLines = lines || HoldfastCommand.terminal(spec).isPresent();
+        List<PieceView> unseen = new ArrayList<>();
+        for (int i = 0; i < pieces.size(); i++) {
+            PieceView piece = pieces.get(i);
+            SettingsChanges changes =
+                    new SettingsChanges(
+                            Optional.ofNullable(before.get(piece.client())),
+                            sealed.get(i).settings(roots.get(i)));
+            boolean isNew = changes.any() && !seen.contains(piece.piece());
+            output.note(
+                    piece.clientName()
+                            + ", backup "
+                            + piece.piece()
+                            + ": "
+                            + changes.text(lines || withLines && isNew));
+            if (isNew) {
+                unseen.add(piece);
+            }
+        }
+        if (!unseen.isEmpty() && !dryRun) {
+            throw new Problem(
+                    ExitCode.REFUSED,
+                    "Nobody has chosen these settings of %s for '%s'; nothing was started."
+                            .formatted(
+                                    unseen.stream()
+                                            .map(PieceView::clientName)
+                                            .collect(Collectors.joining(", ")),
+                                    to),
+                    (withLines ? "" : "Read them with --lines. ")
+                            + "If they are right, give the command again with:"
+                            + unseen.stream()
+                                    .map(piece -> " --piece " + piece.piece())
+                                    .collect(Collectors.joining()));
+        }
+        return roots.subList(0, pieces.size());
+    }
+
+    /**
+     * The backup of a reference device that a group was given last. A job that was cancelled, or has reached nobody, says
+     * nothing of what somebody wants.
+     *
+     * @param jobs newest first
+     */
+    static Optional<UUID> givenLast(List<GroupRestore> jobs, String group, String model) {
+        return jobs.stream()
+                .filter(job -> !job.dryRun() && job.to().equals(group))
+                .filter(job ->
+                        job.state() != GroupState.CANCELLING && job.state() != GroupState.CANCELLED)
+                .filter(job -> job.counts().keySet().stream().anyMatch(DeviceResult::isGood))
+                .flatMap(job -> job.references().stream())
+                .filter(reference -> reference.client().equals(model))
+                .map(ReferenceBackup::piece)
+                .findFirst();
+    }
+
+    /** Empty where it has expired, or its storage is away: then all settings count as new. */
+    private static Optional<Granting> ifKept(ClusterClient cluster, UUID piece) {
+        try {
+            return Optional.of(cluster.read(api -> api.piece(piece)))
+                    .filter(GroupRestoreCommand::isKept)
+                    .map(view ->
+                            cluster.read(api -> Granting.prepare(api, List.of(view))).getFirst());
+        } catch (ApiException e) {
+            return Optional.empty();
+        }
+    }
+
+    /** For each device that has joined: its id, and a pad for its key at each site. */
+    private static List<String> keys(
+            GroupOrders.Maker maker, List<Resource> devices, Output output) {
+        List<String> keys = new ArrayList<>();
+        try (Output.Progress progress = output.progress()) {
+            for (Resource device : devices) {
+                if (keys.size() % 100 == 0) {
+                    progress.show(
+                            "sealing for each device: "
+                                    + Text.count(keys.size())
+                                    + " of "
+                                    + Text.count(devices.size()));
+                }
+                Stream.of(Site.LOCAL, Site.DR)
+                        .flatMap(site -> RecordedKey.of(device, site).stream())
+                        .map(recorded -> maker.pad(device.id(), recorded.key()))
+                        .reduce(ByteString::concat)
+                        .ifPresent(pads -> keys.add(base64(Wire.bytes(device.id()).concat(pads))));
+            }
+        }
+        return keys;
+    }
+
+    private static String base64(ByteString bytes) {
+        return Base64.getEncoder().encodeToString(bytes.toByteArray());
+    }
+}

@@ -1,0 +1,503 @@
+package io.holdfast.node.cli;
+
+import com.fasterxml.jackson.core.JacksonException;
+import io.holdfast.common.FileAccess;
+import io.holdfast.common.TerminalText;
+import io.holdfast.common.config.ConfigException;
+import io.holdfast.node.api.ApiException;
+import io.holdfast.node.api.ErrorView;
+import io.holdfast.node.api.HealthView;
+import io.holdfast.node.client.ApiJson;
+import io.holdfast.standard.FormatException;
+import io.holdfast.standard.Release;
+import java.io.IOException;
+import java.io.PrintWriter;
+import java.nio.charset.StandardCharsets;
+import java.nio.file.AccessDeniedException;
+import java.nio.file.NoSuchFileException;
+import java.nio.file.Path;
+import java.security.GeneralSecurityException;
+import java.security.KeyPairGenerator;
+import java.security.spec.ECGenParameterSpec;
+import java.util.ArrayList;
+import java.util.Arrays;
+import java.util.List;
+import java.util.Objects;
+import java.util.Optional;
+import java.util.ServiceLoader;
+import java.util.UUID;
+import java.util.function.Supplier;
+import java.util.stream.Stream;
+import javax.net.ssl.KeyManager;
+import javax.net.ssl.SSLContext;
+import javax.net.ssl.TrustManager;
+import org.slf4j.LoggerFactory;
+import picocli.CommandLine;
+import picocli.CommandLine.Command;
+import picocli.CommandLine.Model.ArgGroupSpec;
+import picocli.CommandLine.Model.CommandSpec;
+import picocli.CommandLine.Model.OptionSpec;
+import picocli.CommandLine.Option;
+import picocli.CommandLine.Spec;
+
+/** The {@code holdfast} command. */
+@Command(
+        name = "holdfast",
+        description = "A backup cluster that survives the loss of its site.",
+        footer = {
+            "",
+            "Commands that ask a cluster take --context FILE and --json.",
+            "Exit codes: 0 done, 1 failed, 2 usage, 3 refused by mode, epoch or policy, 4 outcome"
+                    + " unknown, or a backup that is not green yet, 5 of status: something needs"
+                    + " somebody, 6 done, but things were left out.",
+            "",
+            "Example: holdfast status --context /srv/holdfast/operator/context.json"
+        })
+public final class HoldfastCommand implements Runnable {
+    /** In the order in which the help lists them. */
+    private static final List<Class<?>> COMMANDS =
+            List.of(
+                    InitCommand.class,
+                    ServerCommand.class,
+                    AgentCommand.class,
+                    ClientCommand.class,
+                    BootstrapCommand.class,
+                    MethodCommand.class,
+                    RecordCommands.Groups.class,
+                    RecordCommands.Schedules.class,
+                    RecordCommands.Devices.class,
+                    RecordCommands.Catalogs.class,
+                    AlertCommand.class,
+                    ExportCommand.class,
+                    ApplyCommand.class,
+                    NodeCommand.class,
+                    OperatorCommand.class,
+                    UserCommand.class,
+                    TokenCommand.class,
+                    SsoCommand.class,
+                    OwnerCommand.class,
+                    PortalCommand.class,
+                    JoinCommand.class,
+                    InvitationCommand.class,
+                    KeyCommand.class,
+                    CertificatesCommand.class,
+                    AuditCommand.class,
+                    ReplicationCommand.class,
+                    BackupCommand.class,
+                    JobsCommand.class,
+                    JobCommand.class,
+                    HistoryCommand.class,
+                    PiecesCommand.class,
+                    FindCommand.class,
+                    LsCommand.class,
+                    VersionsCommand.class,
+                    RestoreCommand.class,
+                    StatusCommand.class,
+                    FailoverCommand.class,
+                    SwitchoverCommand.class,
+                    AutoFailoverCommand.class,
+                    RecordCommands.Contacts.class,
+                    AckPolicyCommand.class,
+                    ReadmitCommand.class,
+                    RecoveryCommands.Recover.class,
+                    RecoveryCommands.VerifyMbr.class,
+                    LossLedgerCommand.class,
+                    ReconcileCommand.class,
+                    RehearseCommand.class,
+                    StorageCommand.class,
+                    VerifyCommand.class,
+                    RetentionCommand.class,
+                    RecordCommands.Policies.class,
+                    ExpireCommand.class,
+                    HoldCommand.class,
+                    UndeleteCommand.class,
+                    ApprovalCommand.class,
+                    GcCommand.class,
+                    SiteCommand.class,
+                    UpgradeCommand.class,
+                    IdentifierCommand.class,
+                    CompletionCommand.class,
+                    ManCommand.class);
+
+    /** No command has this name. */
+    private static final String EVERY = "*";
+
+    private static final List<String> ONLY_TEXT = List.of("--help", "-h", "--version", "-V");
+
+    @Spec CommandSpec spec = CommandSpec.create();
+
+    @Option(
+            names = {"-V", "--version"},
+            description = "Show the version of this program.")
+    private boolean version;
+
+    private final Supplier<Optional<Terminal>> terminal;
+
+    private HoldfastCommand(Supplier<Optional<Terminal>> terminal) {
+        this.terminal = terminal;
+    }
+
+    /** Where a person is asked, as told to the command that this one is part of. */
+    static Optional<Terminal> terminal(CommandSpec command) {
+        return command.root().userObject() instanceof HoldfastCommand holdfast
+                ? holdfast.terminal.get()
+                : Terminal.find();
+    }
+
+    /** Without a command: shows the version where that is asked for, else the help. */
+    @Override
+    public void run() {
+        if (version) {
+            spec.commandLine().getOut().println("holdfast " + Release.CURRENT);
+            return;
+        }
+        throw new CommandLine.ParameterException(spec.commandLine(), "Which command?");
+    }
+
+    /** Runs the command and ends the JVM with its exit code. */
+    public static void main(String[] args) {
+        if (args.length > 0 && List.of("server", "agent", "portal").contains(args[0])) {
+            // Before the first logger: these log what they do, the others only trouble.
+            setDefault("holdfast.log", "INFO");
+        } else if (args.length > 0 && !ONLY_TEXT.contains(args[args.length - 1])) {
+            Thread.ofPlatform().daemon().name("warm-up").start(HoldfastCommand::warmUp);
+        }
+        PrintWriter out = new PrintWriter(System.out, true, StandardCharsets.UTF_8);
+        PrintWriter err = new PrintWriter(System.err, true, StandardCharsets.UTF_8);
+        int code = run(out, err, args);
+        // System.exit looks into every jar for a logger; help has started no thread that it must
+        // end.
+        if (code != ExitCode.DONE || !ONLY_TEXT.contains(args[args.length - 1])) {
+            System.exit(code);
+        }
+    }
+
+    /**
+     * What nearly every command needs, while its words are read: the JDK's first key of P-256 fills a table, which takes as
+     * long as that, and TLS and JSON read their settings.
+     */
+    private static void warmUp() {
+        try {
+            KeyPairGenerator keys = KeyPairGenerator.getInstance("EC");
+            keys.initialize(new ECGenParameterSpec("secp256r1"));
+            var _ = keys.generateKeyPair();
+            SSLContext tls = SSLContext.getInstance("TLSv1.3");
+            tls.init(new KeyManager[0], new TrustManager[0], null);
+            var _ = tls.getDefaultSSLParameters();
+            var _ = ApiJson.read("{\"checks\":{}}", HealthView.class);
+        } catch (GeneralSecurityException | IOException e) {
+            // Whoever needs it will say what is wrong.
+        }
+    }
+
+    private static void setDefault(String property, String value) {
+        if (System.getProperty(property) == null) {
+            System.setProperty(property, value);
+        }
+    }
+
+    /**
+     * Runs a command in this process.
+     *
+     * @param out the result goes here, and with {@code --json} nothing else
+     * @param err messages and progress
+     * @return one of {@link ExitCode}
+     */
+    public static int run(PrintWriter out, PrintWriter err, String... args) {
+        return run(out, err, Terminal::find, args);
+    }
+
+    /** The same, where confirmations are asked for at another terminal. */
+    static int run(
+            PrintWriter out,
+            PrintWriter err,
+            Supplier<Optional<Terminal>> terminal,
+            String... args) {
+        return run(line(terminal, args), out, err, args);
+    }
+
+    /** The same in a tree of commands that the caller has made. */
+    static int run(CommandLine line, PrintWriter out, PrintWriter err, String... args) {
+        line.registerConverter(UUID.class, HoldfastCommand::uuid);
+        line.setOut(out).setErr(err).setCaseInsensitiveEnumValuesAllowed(true);
+        boolean json = Arrays.asList(args).contains("--json");
+        line.setParameterExceptionHandler((e, given) -> usage(mistyped(e, given), out, err, json));
+        line.setExecutionExceptionHandler((e, command, parsed) -> failed(e, out, err, json));
+        int code = line.execute(args);
+        out.flush();
+        err.flush();
+        return code;
+    }
+
+    /** The whole tree of commands, with those that other jars contribute. */
+    static CommandLine line() {
+        return line(Terminal::find, EVERY);
+    }
+
+    /**
+     * As much of the tree of commands as these words need: to build all of it takes longer than most commands do. Where they
+     * name no command, it has the name of each, and what it does.
+     */
+    static CommandLine line(Supplier<Optional<Terminal>> terminal, String... words) {
+        CommandLine line = new CommandLine(new HoldfastCommand(terminal));
+        Optional<Class<?>> own = named(COMMANDS, words, 0);
+        Optional<Class<?>> within =
+                own.flatMap(group -> named(List.of(about(group).subcommands()), words, 1));
+        if (within.isPresent()) {
+            line.addSubcommand(
+                    new CommandLine(outline(about(own.orElseThrow()))).addSubcommand(within.get()));
+        } else if (own.isPresent()) {
+            line.addSubcommand(own.get());
+        } else {
+            addAll(line, words.length == 0 ? "" : words[0]);
+        }
+        RecordCommands.addTo(line);
+        BootstrapCommand.addFields(line);
+        line.registerConverter(ShortId.class, ShortId::parse);
+
+        line.setUsageHelpLongOptionsMaxWidth(30);
+        line.setHelpFactory(Usage::new);
+        prepare(line);
+        return line;
+    }
+
+    private static Optional<Class<?>> named(List<Class<?>> commands, String[] words, int at) {
+        return commands.stream()
+                .filter(command -> at < words.length && about(command).name().equals(words[at]))
+                .findFirst();
+    }
+
+    private static void addAll(CommandLine line, String asked) {
+        List<Object> commands = new ArrayList<>(COMMANDS);
+        for (CommandContribution contribution : ServiceLoader.load(CommandContribution.class)) {
+            commands.addAll(contribution.commands());
+        }
+        for (Object command : commands) {
+            Command about = about(command instanceof Class<?> known ? known : command.getClass());
+            if (asked.equals(EVERY) || asked.equals(about.name())) {
+                line.addSubcommand(command);
+            } else {
+                line.getCommandSpec().addSubcommand(about.name(), outline(about));
+            }
+        }
+    }
+
+    private static Command about(Class<?> command) {
+        return Objects.requireNonNull(command.getAnnotation(Command.class));
+    }
+
+    private static CommandSpec outline(Command about) {
+        CommandSpec spec = CommandSpec.create().name(about.name());
+        spec.usageMessage().description(about.description()).hidden(about.hidden());
+        return spec;
+    }
+
+    /** Its first line names what must be given, too. */
+    private static final class Usage extends CommandLine.Help {
+        Usage(CommandSpec spec, ColorScheme colors) {
+            super(spec, colors);
+        }
+
+        @Override
+        public String abbreviatedSynopsis() {
+            StringBuilder required = new StringBuilder();
+            for (ArgGroupSpec group : commandSpec().argGroups()) {
+                if (group.multiplicity().min() > 0 && !group.requiredArgs().isEmpty()) {
+                    required.append(group.synopsis()).append(' ');
+                }
+            }
+            for (OptionSpec option : commandSpec().options()) {
+                if (option.required() && option.group() == null) {
+                    required.append(option.longestName())
+                            .append('=')
+                            .append(option.paramLabel())
+                            .append(' ');
+                }
+            }
+            return super.abbreviatedSynopsis().replace("[OPTIONS]", required + "[OPTIONS]");
+        }
+    }
+
+    private static UUID uuid(String text) {
+        try {
+            UUID uuid = UUID.fromString(text);
+            if (uuid.toString().equalsIgnoreCase(text)) {
+                return uuid;
+            }
+        } catch (IllegalArgumentException e) {
+            // Told below, in the same words.
+        }
+        throw new CommandLine.TypeConversionException(
+                "'" + text + "' is not an id; expected a UUID as pieces and jobs show it");
+    }
+
+    /** Gives every command {@code --help} and the same looks. */
+    private static void prepare(CommandLine line) {
+        if (line.getCommandSpec().findOption("--help") == null) {
+            line.getCommandSpec()
+                    .addOption(
+                            CommandLine.Model.OptionSpec.builder("-h", "--help")
+                                    .usageHelp(true)
+                                    .description("Show this help.")
+                                    .build());
+        }
+        line.getCommandSpec().usageMessage().sortOptions(false).abbreviateSynopsis(true);
+        line.getSubcommands().values().forEach(HoldfastCommand::prepare);
+    }
+
+    /** A mistyped option is often the one that is missing: it is named first. */
+    private static CommandLine.ParameterException mistyped(
+            CommandLine.ParameterException e, String... given) {
+        if (!(e instanceof CommandLine.MissingParameterException)) {
+            return e;
+        }
+        return Stream.of(given)
+                .takeWhile(word -> !word.equals("--"))
+                .map(word -> word.split("=", 2)[0])
+                .filter(word -> word.startsWith("--"))
+                .filter(word -> e.getCommandLine().getCommandSpec().findOption(word) == null)
+                .findFirst()
+                .<CommandLine.ParameterException>map(word ->
+                        new CommandLine.UnmatchedArgumentException(
+                                e.getCommandLine(), new ArrayList<>(List.of(word))))
+                .orElse(e);
+    }
+
+    private static int usage(
+            CommandLine.ParameterException e, PrintWriter out, PrintWriter err, boolean json) {
+        CommandLine command = e.getCommandLine();
+        String name = command.getCommandSpec().qualifiedName();
+        if (command.getSubcommands().isEmpty()
+                || e instanceof CommandLine.UnmatchedArgumentException) {
+            tell(
+                    new ErrorView(
+                            "usage",
+                            ApiException.Kind.USAGE,
+                            message(e, name),
+                            "See: " + name + " --help",
+                            null,
+                            null),
+                    out,
+                    err,
+                    json);
+        } else {
+            err.println(name + ": " + e.getMessage());
+            command.usage(err);
+        }
+        return ExitCode.USAGE;
+    }
+
+    /** What is wrong with a command line; a mistyped word comes with those that are like it. */
+    private static String message(CommandLine.ParameterException e, String name) {
+        if (!(e instanceof CommandLine.UnmatchedArgumentException unmatched)
+                || unmatched.getUnmatched().isEmpty()) {
+            return name + ": " + e.getMessage();
+        }
+        String word = unmatched.getUnmatched().get(0);
+        boolean group = !e.getCommandLine().getSubcommands().isEmpty();
+        String what =
+                word.startsWith("-")
+                        ? "Command " + name + " has no option " + word + "."
+                        : group
+                                ? "There is no command " + name + " " + word + "."
+                                : "Command " + name + " takes no '" + word + "' here.";
+        // For what is no word of any command, the library names whatever there is.
+        List<String> like =
+                word.startsWith("-") || group
+                        ? unmatched.getSuggestions().stream()
+                                .map(s -> s.split("[=, ]", 2)[0])
+                                .filter(s -> s.startsWith("-") == word.startsWith("-"))
+                                .distinct()
+                                .limit(3)
+                                .toList()
+                        : List.of();
+        return what + (like.isEmpty() ? "" : " Did you mean " + String.join(" or ", like) + "?");
+    }
+
+    private static int failed(Exception e, PrintWriter out, PrintWriter err, boolean json) {
+        return switch (e) {
+            case ApiException api -> {
+                tell(api.view(), out, err, json);
+                yield switch (api.kind()) {
+                    case REFUSED, STALE_EPOCH -> ExitCode.REFUSED;
+                    case UNKNOWN -> ExitCode.UNKNOWN;
+                    case USAGE -> ExitCode.USAGE;
+                    case NOT_FOUND, UNAVAILABLE, FAILED -> ExitCode.FAILED;
+                };
+            }
+            case Problem problem -> {
+                ApiException.Kind kind =
+                        switch (problem.exitCode()) {
+                            case ExitCode.USAGE -> ApiException.Kind.USAGE;
+                            case ExitCode.REFUSED -> ApiException.Kind.REFUSED;
+                            case ExitCode.UNKNOWN -> ApiException.Kind.UNKNOWN;
+                            default -> ApiException.Kind.FAILED;
+                        };
+                tell(
+                        new ErrorView(
+                                kind.word(),
+                                kind,
+                                String.valueOf(problem.getMessage()),
+                                problem.next(),
+                                null,
+                                null),
+                        out,
+                        err,
+                        json);
+                yield problem.exitCode();
+            }
+            case ConfigException config -> {
+                tell(usageView(config.getMessage()), out, err, json);
+                yield ExitCode.USAGE;
+            }
+            case FormatException format -> {
+                tell(usageView(String.valueOf(format.getMessage())), out, err, json);
+                yield ExitCode.USAGE;
+            }
+            case NoSuchFileException file -> {
+                tell(failedView("There is no file " + file.getFile() + "."), out, err, json);
+                yield ExitCode.FAILED;
+            }
+            case AccessDeniedException denied -> {
+                String why = FileAccess.explain(denied);
+                boolean named = FileAccess.denied(Path.of(denied.getFile())).isPresent();
+                tell(named ? usageView(why) : failedView(why), out, err, json);
+                yield named ? ExitCode.USAGE : ExitCode.FAILED;
+            }
+            case IOException io when !(io instanceof JacksonException) -> {
+                tell(failedView(String.valueOf(io.getMessage())), out, err, json);
+                yield ExitCode.FAILED;
+            }
+            default -> {
+                tell(failedView("This is a bug in holdfast: " + e), out, err, json);
+                LoggerFactory.getLogger(HoldfastCommand.class).error("unexpected", e);
+                yield ExitCode.FAILED;
+            }
+        };
+    }
+
+    private static ErrorView usageView(String message) {
+        return new ErrorView("usage", ApiException.Kind.USAGE, message, "", null, null);
+    }
+
+    private static ErrorView failedView(String message) {
+        return new ErrorView("failed", ApiException.Kind.FAILED, message, "", null, null);
+    }
+
+    private static void tell(ErrorView view, PrintWriter out, PrintWriter err, boolean json) {
+        if (json) {
+            out.println(ApiJson.pretty(view));
+        }
+        err.println(TerminalText.harmless(view.message()));
+        if (!view.next().isEmpty()) {
+            err.println(TerminalText.harmless(view.next()));
+        }
+        if (view.epoch() != null || view.mode() != null) {
+            err.println(
+                    "(the node that answered is "
+                            + (view.mode() == null ? "" : view.mode() + " ")
+                            + (view.epoch() == null ? "" : "in epoch " + view.epoch())
+                            + ")");
+        }
+    }
+}

@@ -1,0 +1,89 @@
+package io.holdfast.node.cli;
+
+import io.holdfast.node.api.ResourceView;
+import io.holdfast.node.init.Invitation;
+import io.holdfast.standard.Resource;
+import io.holdfast.transport.tls.Revocations;
+import java.time.Instant;
+import java.time.InstantSource;
+import java.util.List;
+import picocli.CommandLine.Command;
+import picocli.CommandLine.Parameters;
+
+/** Invitations: the lines to paste that nobody has finished with. */
+@Command(
+        name = "invitation",
+        description = "Invitations: who was given a line to paste, and has not joined yet.",
+        subcommands = {InvitationCommand.Listing.class, InvitationCommand.Withdraw.class},
+        footer = {"", "Example: holdfast invitation list"})
+final class InvitationCommand {
+    private static List<ResourceView> all(ClusterClient cluster) {
+        return cluster.read(api -> api.resources(Resource.Type.INVITATION.word()));
+    }
+
+    /** Lists invitations. */
+    @Command(
+            name = "list",
+            description = "List the invitations. No token can be shown again.",
+            footer = {"", "Example: holdfast invitation list --json"})
+    static final class Listing extends ApiCommand {
+        private record Shown(String invitation, String by, String until, String state) {}
+
+        @Override
+        int run(ClusterClient cluster, Output output) {
+            Revocations revocations = Revoking.known(cluster);
+            Instant now = InstantSource.system().instant();
+            List<Shown> shown =
+                    all(cluster).stream()
+                            .map(r -> Invitation.of(r.toResource()))
+                            .map(i ->
+                                    new Shown(
+                                            i.name(),
+                                            i.by(),
+                                            i.until().toString(),
+                                            i.isTaken()
+                                                    ? "taken, not finished"
+                                                    : i.ended(now, revocations).orElse("open")))
+                            .toList();
+            Text.Table table = new Text.Table("INVITATION", "BY", "UNTIL", "STATE");
+            shown.forEach(s -> table.row(s.invitation(), s.by(), s.until(), s.state()));
+            output.result(shown, table.isEmpty() ? "Nobody is waited for." : table.toString());
+            return ExitCode.DONE;
+        }
+    }
+
+    /** Ends an invitation. */
+    @Command(
+            name = "withdraw",
+            description = "Make a line worthless that has not been used.",
+            footer = {"", "Example: holdfast invitation withdraw client/db1/local"})
+    static final class Withdraw extends ApiCommand {
+        @Parameters(
+                index = "0",
+                paramLabel = "INVITATION",
+                description = "See: holdfast invitation list.")
+        private String name = "";
+
+        @Override
+        int run(ClusterClient cluster, Output output) {
+            ResourceView found =
+                    all(cluster).stream()
+                            .filter(r -> r.name().equals(name))
+                            .findFirst()
+                            .orElseThrow(() ->
+                                    new Problem(
+                                            ExitCode.FAILED,
+                                            "There is no invitation " + name + ".",
+                                            "If it was used, revoke who has joined. See: holdfast invitation list."));
+            output.saved(
+                    cluster.write(api -> api.deleteResource(found.id())),
+                    "Invitation "
+                            + name
+                            + " is withdrawn."
+                            + (Invitation.of(found.toResource()).isTaken()
+                                    ? " Somebody had taken it, and stays in until he is revoked."
+                                    : ""));
+            return ExitCode.DONE;
+        }
+    }
+}

@@ -1,0 +1,125 @@
+package io.holdfast.node.cli;
+
+import io.holdfast.agent.join.AgentJoin;
+import io.holdfast.common.config.ConfigException;
+import io.holdfast.node.config.NodeConfig;
+import io.holdfast.node.init.MemberJoin;
+import io.holdfast.transport.join.Newcomer;
+import io.holdfast.transport.join.NotJoined;
+import io.holdfast.transport.join.Token;
+import io.holdfast.transport.tls.PeerIdentity;
+import java.io.IOException;
+import java.io.InputStream;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.security.SecureRandom;
+import java.time.InstantSource;
+import java.util.Map;
+import java.util.concurrent.Callable;
+import org.jspecify.annotations.Nullable;
+import picocli.CommandLine.Command;
+import picocli.CommandLine.Model.CommandSpec;
+import picocli.CommandLine.Option;
+import picocli.CommandLine.Spec;
+
+/** Joins a cluster with a token. */
+@Command(
+        name = "join",
+        description = {
+            "Join a cluster with a one-time token, as the node, operator or agent that it invites.",
+            "Keys are made here, and stay here. What broke off can be repeated on this machine."
+        },
+        footer = {"", "Example: holdfast join --token-file token.txt"})
+final class JoinCommand implements Callable<Integer> {
+    private static final Path SERVERS = Path.of("/srv/holdfast");
+
+    @Spec private CommandSpec spec = CommandSpec.create();
+
+    @Option(
+            names = "--token-file",
+            paramLabel = "FILE",
+            description = "First line: the token. Default: standard input.")
+    private @Nullable Path tokenFile;
+
+    @Option(
+            names = "--dir",
+            paramLabel = "DIR",
+            description =
+                    "A node is written to DIR/nodes/ID (default: /srv/holdfast), an operator to DIR (~/.config/holdfast), an agent to DIR/NAME (/var/lib/holdfast-agent).")
+    private @Nullable Path dir;
+
+    @Option(names = "--no-start", description = "Of an agent: only write its folder.")
+    private boolean noStart;
+
+    @Option(names = "--json", description = "Print one JSON value on stdout.")
+    private boolean json;
+
+    private Token token() throws IOException {
+        if (tokenFile != null) {
+            try (InputStream in = Files.newInputStream(tokenFile)) {
+                return Token.read(in);
+            }
+        }
+        if (Terminal.find().isPresent()) {
+            spec.commandLine().getErr().append("Token: ").flush();
+        }
+        return Token.read(System.in);
+    }
+
+    private Path dirOr(Path usual) {
+        return (dir == null ? usual : dir).toAbsolutePath().normalize();
+    }
+
+    @Override
+    public Integer call() throws IOException, ConfigException {
+        Output output = new Output(spec.commandLine().getOut(), spec.commandLine().getErr(), json);
+        Token token = token();
+        try {
+            if (token.role().equals(PeerIdentity.AGENT)) {
+                AgentJoin.Joined joined =
+                        AgentJoin.join(
+                                token, dirOr(AgentJoin.usualFolder()), !noStart, output::note);
+                output.result(joined.fields(), joined.text());
+                return joined.exitCode();
+            }
+            boolean isNode = token.role().equals(PeerIdentity.NODE);
+            Path folder = dirOr(isNode ? SERVERS : CommonOptions.usualFolder());
+            Newcomer newcomer = new Newcomer(token, folder, output::note);
+            MemberJoin join =
+                    new MemberJoin(newcomer.claim(), InstantSource.system(), new SecureRandom());
+            Path file = isNode ? join.node(folder) : join.operator(folder);
+            String next =
+                    isNode ? next(folder, NodeConfig.load(file)) : CommonOptions.howToUse(file);
+            newcomer.done().ifPresent(output::note);
+            output.result(
+                    Map.of(token.role(), join.id(), isNode ? "config" : "context", file.toString()),
+                    (isNode ? "Node " : "Operator ")
+                            + join.id()
+                            + " has joined, with keys that were made here.\n"
+                            + next);
+            return ExitCode.DONE;
+        } catch (NotJoined e) {
+            throw new Problem(e.exitCode(), String.valueOf(e.getMessage()), "");
+        }
+    }
+
+    /** Whether the nodes of a cluster's folder are started by systemd. */
+    static boolean hasUnits(Path folder) {
+        return folder.toAbsolutePath().normalize().equals(SERVERS)
+                && Files.isDirectory(Path.of("/run/systemd/system"));
+    }
+
+    private static String next(Path folder, NodeConfig node) {
+        if (Files.notExists(node.roleFile())) {
+            return "It has lost what it had promised. Before it starts: holdfast readmit --config "
+                    + node.file();
+        }
+        boolean again = Files.exists(node.data().resolve("raft"));
+        return (again ? "Start it again: " : "Start it: ")
+                + (hasUnits(folder)
+                        ? (again ? "systemctl restart" : "systemctl enable --now")
+                                + " holdfast-server@"
+                                + node.node()
+                        : "holdfast server --config " + node.file());
+    }
+}

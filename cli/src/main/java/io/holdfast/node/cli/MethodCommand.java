@@ -1,0 +1,361 @@
+package io.holdfast.node.cli;
+
+import com.fasterxml.jackson.annotation.JsonUnwrapped;
+import io.holdfast.agent.packages.Rollout;
+import io.holdfast.agent.packages.Trust;
+import io.holdfast.agent.packages.VendorKeys;
+import io.holdfast.node.api.ApiException;
+import io.holdfast.node.api.MethodApi;
+import io.holdfast.node.api.MethodApi.Check;
+import io.holdfast.node.api.Moment;
+import io.holdfast.node.api.ResourceView;
+import io.holdfast.standard.ClientResource;
+import io.holdfast.standard.Release;
+import io.holdfast.standard.Resource;
+import io.holdfast.standard.Site;
+import java.time.InstantSource;
+import java.util.ArrayList;
+import java.util.Comparator;
+import java.util.LinkedHashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Set;
+import java.util.TreeMap;
+import java.util.stream.Collectors;
+import org.jspecify.annotations.Nullable;
+import picocli.CommandLine.Command;
+import picocli.CommandLine.Option;
+import picocli.CommandLine.Parameters;
+
+/** The method repository: what it has, and which agent has what. */
+@Command(
+        name = "method",
+        description = "Methods as signed packages: the repository, and what is pushed to clients.",
+        subcommands = {
+            MethodCommand.Listing.class,
+            MethodCommand.Show.class,
+            MethodChanges.Add.class,
+            MethodChanges.RollOut.class,
+            MethodChanges.RollBack.class,
+            MethodChanges.Remove.class,
+            MethodCommand.Push.class,
+            VendorCommands.Trusting.class,
+            VendorCommands.Distrusting.class,
+            VendorCommands.Keygen.class,
+            VendorCommands.Sign.class
+        },
+        footer = {"", "Example: holdfast method list"})
+final class MethodCommand {
+    /** What the nodes say of their packages and of the agents. */
+    private record Reports(List<MethodApi.Repository> answers, List<String> silent) {
+        static Reports of(MethodRepository repository, @Nullable String method) {
+            Reports reports = new Reports(new ArrayList<>(), new ArrayList<>());
+            for (ClusterClient.Seen node : repository.nodes()) {
+                try {
+                    if (node.answered()) {
+                        reports.answers.add(node.api().methods(method));
+                        continue;
+                    }
+                } catch (ApiException e) {
+                    if (e.isForbidden()) {
+                        throw e;
+                    }
+                }
+                reports.silent.add(node.node().id());
+            }
+            return reports;
+        }
+
+        List<String> nodes(Rollout.Item item, boolean have) {
+            return answers.stream()
+                    .filter(node -> node.packages().contains(item.sha256()) == have)
+                    .map(MethodApi.Repository::node)
+                    .sorted()
+                    .toList();
+        }
+
+        /** The newest for each agent. */
+        List<Check> checks(String method) {
+            Map<String, Check> newest = new TreeMap<>();
+            answers.stream()
+                    .flatMap(node -> node.checks().stream())
+                    .filter(check -> check.method().equals(method))
+                    .sorted(Comparator.comparingLong(check -> check.at().micros()))
+                    .forEach(check -> newest.put(check.client() + " " + check.site(), check));
+            return List.copyOf(newest.values());
+        }
+
+        String note() {
+            return silent.isEmpty()
+                    ? ""
+                    : "! No answer of node "
+                            + String.join(", ", silent)
+                            + ": nothing is known of its packages and agents.\n";
+        }
+    }
+
+    /** A method, as commands print it with {@code --json}. */
+    record Shown(
+            String method,
+            String plan,
+            @Nullable String current,
+            @Nullable String next,
+            @Nullable Integer percent,
+            List<String> versions,
+            List<String> withdrawn,
+            List<String> problems) {
+        static Shown of(Rollout rollout, List<String> problems) {
+            return new Shown(
+                    rollout.name(),
+                    rollout.plan(),
+                    rollout.current().map(Release::toString).orElse(null),
+                    rollout.next().map(stage -> stage.version().toString()).orElse(null),
+                    rollout.next().map(Rollout.Stage::percent).orElse(null),
+                    rollout.versions().stream().map(Release::toString).toList(),
+                    rollout.withdrawn().stream().map(Release::toString).toList(),
+                    problems);
+        }
+
+        private static Shown of(
+                MethodRepository.Entry entry, MethodRepository repository, Reports reports) {
+            Rollout rollout = (Rollout) entry.statement();
+            Set<String> problems = new LinkedHashSet<>();
+            if (entry.signer().isEmpty()) {
+                problems.add("agents refuse it until it is added again: " + entry.problem());
+            }
+            for (Rollout.Item item : rollout.packages()) {
+                if (repository.keys(item.vendor()).isEmpty()) {
+                    problems.add("vendor " + item.vendor() + " is not trusted");
+                }
+                reports.nodes(item, false)
+                        .forEach(node -> problems.add("node " + node + " lacks " + item.version()));
+            }
+            long behind =
+                    reports.checks(rollout.name()).stream()
+                            .filter(c -> c.problem() != null)
+                            .count();
+            if (behind > 0) {
+                problems.add("agents that are behind, or silent: " + behind);
+            }
+            return of(rollout, List.copyOf(problems));
+        }
+
+        private String remarks() {
+            return problems.stream()
+                    .map(p -> "! " + method + ": " + p + "\n")
+                    .collect(Collectors.joining());
+        }
+    }
+
+    /** A vendor, as commands print it with {@code --json}. */
+    record Vendor(String vendor, List<String> fingerprints, @Nullable String problem) {
+        static Vendor of(Trust trust, @Nullable String problem) {
+            return new Vendor(
+                    trust.name(),
+                    trust.keys().stream().map(VendorKeys::fingerprint).toList(),
+                    problem);
+        }
+    }
+
+    /** Lists methods and vendors. */
+    @Command(
+            name = "list",
+            description = "List the methods of the repository, and the vendors that are trusted.",
+            footer = {"", "Example: holdfast method list --json"})
+    static final class Listing extends ApiCommand {
+        private record All(
+                @Nullable String repository,
+                List<Shown> methods,
+                List<Vendor> vendors,
+                List<String> silentNodes) {}
+
+        @Override
+        int run(ClusterClient cluster, Output output) {
+            MethodRepository repository = new MethodRepository(cluster);
+            Reports reports = Reports.of(repository, null);
+            All all =
+                    new All(
+                            reports.answers().stream()
+                                    .map(MethodApi.Repository::location)
+                                    .findFirst()
+                                    .orElse(null),
+                            repository.entries(Resource.Type.METHOD).stream()
+                                    .map(entry -> Shown.of(entry, repository, reports))
+                                    .filter(method -> !method.versions().isEmpty())
+                                    .toList(),
+                            repository.entries(Resource.Type.VENDOR).stream()
+                                    .map(e ->
+                                            Vendor.of(
+                                                    (Trust) e.statement(),
+                                                    e.signer().isPresent() ? null : e.problem()))
+                                    .filter(vendor -> !vendor.fingerprints().isEmpty())
+                                    .toList(),
+                            reports.silent());
+            Text.Table methods = new Text.Table("METHOD", "HANDED OUT", "VERSIONS");
+            all.methods()
+                    .forEach(m ->
+                            methods.row(m.method(), m.plan(), String.join(", ", m.versions())));
+            Text.Table vendors = new Text.Table("VENDOR", "KEY", "");
+            all.vendors()
+                    .forEach(v ->
+                            vendors.row(
+                                    v.vendor(),
+                                    String.join(", ", v.fingerprints()),
+                                    v.problem() == null ? "" : "trust it again: " + v.problem()));
+            output.result(
+                    all,
+                    (methods.isEmpty()
+                                    ? "No packages: agents use what they have built in. See: holdfast method add --help\n"
+                                    : methods.toString())
+                            + (vendors.isEmpty() ? "" : "\n" + vendors)
+                            + all.methods().stream()
+                                    .map(Shown::remarks)
+                                    .collect(Collectors.joining())
+                            + reports.note());
+            return ExitCode.DONE;
+        }
+    }
+
+    /** Shows one method. */
+    @Command(
+            name = "show",
+            description =
+                    "Show a method's packages, the nodes that keep them, and the version at each agent.",
+            footer = {"", "Example: holdfast method show tar"})
+    static final class Show extends ApiCommand {
+        @Parameters(index = "0", paramLabel = "METHOD", description = "Its name.")
+        private String name = "";
+
+        private record Kept(
+                String version,
+                String vendor,
+                List<String> platforms,
+                String sha256,
+                long bytes,
+                List<String> nodes) {}
+
+        private record Whole(
+                @JsonUnwrapped Shown method,
+                @Nullable String signedBy,
+                List<Kept> packages,
+                List<Check> agents,
+                List<String> silentNodes) {}
+
+        @Override
+        int run(ClusterClient cluster, Output output) {
+            MethodRepository repository = new MethodRepository(cluster);
+            MethodRepository.Entry entry = repository.method(name);
+            Reports reports = Reports.of(repository, name);
+            Shown shown = Shown.of(entry, repository, reports);
+            List<Kept> kept =
+                    ((Rollout) entry.statement())
+                            .packages().stream()
+                                    .map(p ->
+                                            new Kept(
+                                                    p.version().toString(),
+                                                    p.vendor(),
+                                                    p.platforms(),
+                                                    p.sha256(),
+                                                    p.bytes(),
+                                                    reports.nodes(p, true)))
+                                    .toList();
+            Text.Table packages =
+                    new Text.Table(
+                            "VERSION", "VENDOR", "PLATFORMS", ">SIZE", "AT NODES", "SHA-256");
+            kept.forEach(p ->
+                    packages.row(
+                            p.version()
+                                    + (shown.withdrawn().contains(p.version())
+                                            ? " (withdrawn)"
+                                            : ""),
+                            p.vendor(),
+                            String.join(", ", p.platforms()),
+                            Text.bytes(p.bytes()),
+                            String.join(", ", p.nodes()),
+                            p.sha256()));
+            Text.Table agents = new Text.Table("CLIENT", "SITE", "HAS", "ASKED", "");
+            List<Check> checks = reports.checks(name);
+            checks.forEach(c ->
+                    agents.row(
+                            c.client(),
+                            c.site(),
+                            Objects.requireNonNullElse(c.version(), "-"),
+                            Text.time(c.at()),
+                            Objects.requireNonNullElse(c.problem(), "")));
+            output.result(
+                    new Whole(shown, entry.signer().orElse(null), kept, checks, reports.silent()),
+                    "Method "
+                            + name
+                            + ": "
+                            + shown.plan()
+                            + entry.signer().map(who -> "; signed by " + who).orElse("")
+                            + ".\n"
+                            + (packages.isEmpty() ? "" : "\n" + packages)
+                            + "\n"
+                            + (agents.isEmpty() ? "No agent was asked for it yet.\n" : agents)
+                            + shown.remarks()
+                            + reports.note());
+            return ExitCode.DONE;
+        }
+    }
+
+    /** Runs the protocol with one client. */
+    @Command(
+            name = "push",
+            description = {
+                "Ask a client's agents for their methods now, at both sites, and push what is missing or older.",
+                "The cluster does the same by itself: before each job, after each change, and every hour."
+            },
+            footer = {"", "Example: holdfast method push db1"})
+    static final class Push extends ApiCommand {
+        @Parameters(index = "0", paramLabel = "CLIENT", description = "Its name or id.")
+        private String client = "";
+
+        @Option(
+                names = "--method",
+                paramLabel = "METHOD",
+                description = "Just this one, also where the client has no use for it yet.")
+        private @Nullable String method;
+
+        @Override
+        int run(ClusterClient cluster, Output output) {
+            ResourceView view = ClientCommand.named(cluster, Resource.Type.CLIENT, client);
+            boolean standIn = ClientResource.of(view.toResource()).drAddress().isPresent();
+            List<Check> checks = new ArrayList<>();
+            for (Site site : standIn ? List.of(Site.LOCAL, Site.DR) : List.of(Site.LOCAL)) {
+                if (!cluster.context().nodes(site).isEmpty()) {
+                    output.note("Asking the agent at site " + site.word() + ".");
+                    checks.addAll(at(cluster, site, view.name()));
+                }
+            }
+            StringBuilder text = new StringBuilder();
+            for (Check check : checks) {
+                String who = check.client() + " at " + check.site() + ": ";
+                check.steps().forEach(step -> text.append(who).append(step).append(".\n"));
+                if (check.problem() != null) {
+                    text.append("! ").append(who).append(check.problem()).append('\n');
+                }
+            }
+            output.result(checks, text.toString());
+            return checks.stream().allMatch(c -> c.problem() == null)
+                    ? ExitCode.DONE
+                    : ExitCode.FAILED;
+        }
+
+        private List<Check> at(ClusterClient cluster, Site site, String name) {
+            ClusterClient.Seen node = cluster.look(cluster.context().nodes(site)).getFirst();
+            return node.answered()
+                    ? node.api().pushMethods(new MethodApi.Push(name, method))
+                    : List.of(
+                            new Check(
+                                    name,
+                                    site.word(),
+                                    Objects.requireNonNullElse(method, ""),
+                                    null,
+                                    "No node of that site answers",
+                                    Moment.of(InstantSource.system().millis() * 1000),
+                                    List.of()));
+        }
+    }
+}

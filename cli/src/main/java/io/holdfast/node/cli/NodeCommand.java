@@ -1,0 +1,216 @@
+package io.holdfast.node.cli;
+
+import io.holdfast.common.FileAccess;
+import io.holdfast.node.api.CertificateView;
+import io.holdfast.node.api.Saved;
+import io.holdfast.node.api.StatusView;
+import io.holdfast.node.init.ClusterFiles;
+import io.holdfast.node.init.Invitation;
+import io.holdfast.node.init.NodeEnrolment;
+import io.holdfast.standard.Endpoint;
+import io.holdfast.standard.Site;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.time.InstantSource;
+import java.util.List;
+import java.util.Objects;
+import picocli.CommandLine.Command;
+import picocli.CommandLine.Mixin;
+import picocli.CommandLine.Option;
+import picocli.CommandLine.Parameters;
+
+/** Nodes: which there are, and who of them is trusted. */
+@Command(
+        name = "node",
+        description =
+                "Nodes: list them, add or remove a storage node, refuse a stolen one, and enrol it anew.",
+        subcommands = {
+            NodeCommand.Listing.class,
+            NodeCommand.Show.class,
+            StorageNodeCommands.Add.class,
+            StorageNodeCommands.Remove.class,
+            NodeCommand.Revoke.class,
+            NodeCommand.Enrol.class
+        },
+        footer = {"", "Example: holdfast node revoke l2 --reason 'disk was stolen'"})
+final class NodeCommand {
+    static StatusView.Member named(StatusView status, String node) {
+        return status.members().stream()
+                .filter(m -> m.node().equals(node))
+                .findFirst()
+                .orElseThrow(() ->
+                        new Problem(
+                                ExitCode.FAILED,
+                                "There is no node " + node + ".",
+                                "See: holdfast node list."));
+    }
+
+    private static void requireKnown(ClusterClient cluster, String node) {
+        var _ = named(cluster.read(api -> api.status()), node);
+    }
+
+    /** A row for each node. */
+    static Text.Table table(List<StatusView.Member> members) {
+        Text.Table nodes =
+                new Text.Table("NODE", "SITE", "ADDRESS", "ROLE", "EPOCH", ">LOG", "LAST CONTACT");
+        for (StatusView.Member m : members) {
+            nodes.row(
+                    m.node(),
+                    m.site(),
+                    m.address(),
+                    m.reachable() ? m.role() + (m.leader() ? " leader" : "") : "no answer",
+                    Objects.requireNonNullElse(m.epoch(), "-"),
+                    m.appliedIndex() < 0 ? "-" : Long.toString(m.appliedIndex()),
+                    Text.time(m.lastContact()));
+        }
+        return nodes;
+    }
+
+    /** Lists nodes. */
+    @Command(
+            name = "list",
+            description = "List the nodes of all sites, and whether they answer.",
+            footer = {"", "Example: holdfast node list --json"})
+    static final class Listing extends ApiCommand {
+        @Override
+        int run(ClusterClient cluster, Output output) {
+            List<StatusView.Member> members = cluster.read(api -> api.status()).members();
+            output.result(members, table(members).toString());
+            return ExitCode.DONE;
+        }
+    }
+
+    /** Shows a node. */
+    @Command(
+            name = "show",
+            description = "Show a node, its certificates, and what of it needs somebody.",
+            footer = {"", "Example: holdfast node show d1"})
+    static final class Show extends ApiCommand {
+        @Parameters(index = "0", paramLabel = "NODE", description = "See: holdfast node list.")
+        private String node = "";
+
+        private record Shown(
+                StatusView.Member node,
+                List<CertificateView> certificates,
+                List<StatusView.Need> needs) {}
+
+        @Override
+        int run(ClusterClient cluster, Output output) {
+            StatusView status = cluster.read(api -> api.status());
+            Shown shown =
+                    new Shown(
+                            named(status, node),
+                            cluster.read(api -> api.certificates()).stream()
+                                    .filter(c ->
+                                            NodeEnrolment.subjects(node).contains(c.identity()))
+                                    .toList(),
+                            status.needs().stream()
+                                    .filter(n -> n.subject().equals("node " + node))
+                                    .toList());
+            StringBuilder text = new StringBuilder();
+            shown.needs().forEach(n -> text.append("! ").append(n.line()).append('\n'));
+            text.append(table(List.of(shown.node()))).append('\n');
+            output.result(shown, text + CertificatesCommand.show(shown.certificates()));
+            return ExitCode.DONE;
+        }
+    }
+
+    /** Revokes a node's certificates. */
+    @Command(
+            name = "revoke",
+            description = {
+                "Refuse a node from now on, at both sites, within seconds: its certificates of"
+                        + " every role, and every agent's certificate that it issued. Those agents are"
+                        + " renewed by the other nodes of their site; a site without another node"
+                        + " needs: client enrol.",
+                "Where it leads, move the cluster first: holdfast switchover, or failover."
+            },
+            footer = {"", "Example: holdfast node revoke l2 --reason 'disk was stolen'"})
+    static final class Revoke extends ApiCommand {
+        @Parameters(index = "0", paramLabel = "NODE", description = "See: holdfast status.")
+        private String node = "";
+
+        @Mixin private Confirmation confirmation = new Confirmation();
+
+        @Override
+        int run(ClusterClient cluster, Output output) {
+            requireKnown(cluster, node);
+            return Revoking.revoke(
+                    cluster,
+                    output,
+                    confirmation,
+                    NodeEnrolment.subjects(node),
+                    "Node " + node,
+                    "holdfast node enrol " + node);
+        }
+    }
+
+    /** Enrols a node anew. */
+    @Command(
+            name = "enrol",
+            description =
+                    "Print the line with which a node makes itself new keys: after it was revoked, on a new machine, or when its first line has expired.",
+            footer = {"", "Example: holdfast node enrol l2 --passphrase-file passphrase.txt"})
+    static final class Enrol extends ApiCommand {
+        @Parameters(index = "0", paramLabel = "NODE", description = "See: holdfast status.")
+        private String node = "";
+
+        @Mixin private Members members = new Members();
+        @Mixin private Validity validity = new Validity();
+
+        @Option(
+                names = "--folder",
+                description =
+                        "Write the keys here instead, into its folder below the one that init made. Needs no active site.")
+        private boolean folder;
+
+        @Override
+        int run(ClusterClient cluster, Output output) throws Exception {
+            StatusView.Member member = named(cluster.read(api -> api.status()), node);
+            Path dir = cluster.context().clusterDir();
+            if (!folder) {
+                Inviting inviting = new Inviting(cluster, validity);
+                boolean neverRan =
+                        !member.reachable()
+                                && inviting.untaken("node/" + node)
+                                        .filter(i -> i.more().containsKey(Invitation.FIRST))
+                                        .isPresent();
+                Saved<JoinLine> invited =
+                        inviting.node(
+                                node,
+                                Site.ofWord(member.site()),
+                                Endpoint.parse(member.address()).host(),
+                                members.open(dir),
+                                members.sealed(dir),
+                                neverRan);
+                output.saved(invited, invited.result().text());
+                return ExitCode.DONE;
+            }
+            Path file = ClusterFiles.node(members.clusterDir(dir), node).resolve("node.yml");
+            FileAccess.requireReadable(file);
+            if (!Files.isRegularFile(file)) {
+                throw new Problem(
+                        ExitCode.FAILED,
+                        "There is no file " + file + ".",
+                        "Name the folder that init made with --cluster-dir; it has the nodes'"
+                                + " folders.");
+            }
+            List<Path> written =
+                    new NodeEnrolment(
+                                    members.open(dir),
+                                    Revoking.known(cluster),
+                                    InstantSource.system())
+                            .again(file);
+            output.result(
+                    written.stream().map(Path::toString).toList(),
+                    "Node "
+                            + node
+                            + " has new keys. Bring these folders to its machine, and start it"
+                            + " again:\n"
+                            + "  "
+                            + String.join("\n  ", written.stream().map(Path::toString).toList())
+                            + "\n");
+            return ExitCode.DONE;
+        }
+    }
+}

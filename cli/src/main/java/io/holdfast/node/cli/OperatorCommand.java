@@ -1,0 +1,243 @@
+package io.holdfast.node.cli;
+
+import com.fasterxml.jackson.annotation.JsonUnwrapped;
+import io.holdfast.node.api.ApiException;
+import io.holdfast.node.api.CertificateView;
+import io.holdfast.node.api.ResourceView;
+import io.holdfast.node.api.Saved;
+import io.holdfast.node.init.ClusterInit;
+import io.holdfast.node.init.OperatorContext;
+import io.holdfast.node.init.OperatorFolder;
+import io.holdfast.standard.OperatorResource;
+import io.holdfast.standard.Permission;
+import io.holdfast.standard.Resource;
+import io.holdfast.standard.Rights;
+import io.holdfast.transport.auth.CertificateAuthority;
+import io.holdfast.transport.pki.Credentials;
+import io.holdfast.transport.tls.CertifiedRights;
+import io.holdfast.transport.tls.PeerIdentity;
+import io.holdfast.transport.tls.Revocations;
+import java.nio.file.Path;
+import java.security.cert.X509Certificate;
+import java.time.InstantSource;
+import java.util.HashMap;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.UUID;
+import org.jspecify.annotations.Nullable;
+import picocli.CommandLine.Command;
+import picocli.CommandLine.Mixin;
+import picocli.CommandLine.Option;
+import picocli.CommandLine.Parameters;
+
+/** Operators: who may command this cluster. */
+@Command(
+        name = "operator",
+        description = "Operators: who may command this cluster.",
+        subcommands = {
+            OperatorCommand.Add.class,
+            OperatorRecoverCommand.class,
+            OperatorCommand.Revoke.class,
+            OperatorCommand.Listing.class
+        },
+        footer = {"", "Example: holdfast operator list"})
+final class OperatorCommand {
+    /** Lists an operator, with the end of his certificate. */
+    static Saved<ResourceView> record(
+            ClusterClient cluster, UUID id, String name, X509Certificate certificate) {
+        Resource resource =
+                new OperatorResource(
+                                name,
+                                certificate.getNotAfter().toInstant().toString(),
+                                cluster.context().operator(),
+                                CertifiedRights.orNone(certificate))
+                        .toResource(id);
+        return cluster.write(api -> api.putResource(ResourceView.of(resource, -1)));
+    }
+
+    static Optional<ResourceView> recorded(ClusterClient cluster, String name) {
+        return cluster.read(api -> api.resources(Resource.Type.OPERATOR.word())).stream()
+                .filter(r -> r.name().equals(name))
+                .findFirst();
+    }
+
+    /** A misspelt scope would allow nothing, and say so only when it is needed. */
+    static void noteEmptyScopes(ClusterClient cluster, Rights rights, Output output) {
+        for (Rights.Held held : rights.roles()) {
+            Rights alone = new Rights(List.of(held));
+            if (!alone.may(Permission.VIEW)
+                    && !alone.isOwner()
+                    && cluster.read(api -> api.resources(Resource.Type.CLIENT.word())).stream()
+                            .noneMatch(c -> alone.may(Permission.VIEW, c.toResource()))) {
+                output.note("! No client is in the scope of a " + held.title() + " yet.");
+            }
+        }
+    }
+
+    /** Adds an operator. */
+    @Command(
+            name = "add",
+            description =
+                    "Make another operator: print the line with which that person makes a key, and gets a context; an administrator also the sealed issuer. Give it to that person alone.",
+            footer = {
+                "",
+                "Example: holdfast operator add ada --passphrase-file passphrase.txt",
+                "         holdfast operator add bob --role restore-operator:group=web"
+            })
+    static final class Add extends ApiCommand {
+        @Parameters(index = "0", paramLabel = "NAME", description = "Stands in the audit.")
+        private String name = "";
+
+        @Option(
+                names = "--folder",
+                paramLabel = "DIR",
+                description = "Write it all into this new folder instead, to be carried there.")
+        private @Nullable Path folder;
+
+        @Option(
+                names = "--role",
+                paramLabel = "ROLE",
+                description =
+                        "viewer, restore-operator, backup-operator, dr-operator, security-officer or administrator (the default); with :group=NAME or :domain=NAME for those clients alone. May be repeated.")
+        private List<String> roles = List.of();
+
+        @Mixin private Members members = new Members();
+        @Mixin private Validity validity = new Validity();
+
+        @Override
+        int run(ClusterClient cluster, Output output) throws Exception {
+            Rights rights =
+                    roles.isEmpty() ? Rights.ADMINISTRATOR : Rights.parse(String.join(",", roles));
+            noteEmptyScopes(cluster, rights, output);
+            OperatorContext context = cluster.context();
+            Optional<ResourceView> before = recorded(cluster, name);
+            Revocations revocations = Revoking.known(cluster);
+            String subject = PeerIdentity.OPERATOR + "/" + name;
+            Inviting inviting = new Inviting(cluster, validity);
+            if (before.isPresent()
+                    && revocations.until(subject).isEmpty()
+                    && inviting.untaken(subject).isEmpty()) {
+                throw new Problem(
+                        ExitCode.FAILED,
+                        "There is an operator " + name + " already.",
+                        "Choose another name, or revoke that one first: holdfast operator revoke "
+                                + name);
+            }
+            if (cluster.read(api -> api.resources(Resource.Type.ACCOUNT.word())).stream()
+                    .anyMatch(account -> account.name().equals(name))) {
+                throw new Problem(
+                        ExitCode.FAILED,
+                        "A user or a token is called " + name + " already.",
+                        "Choose another name.");
+            }
+            Path dir = members.clusterDir(context.clusterDir());
+            Path home = folder;
+            CertificateAuthority issuer = members.open(context.clusterDir()).giving(rights);
+            UUID id = before.map(ResourceView::id).orElseGet(Jobs::newId);
+            if (home == null) {
+                Saved<JoinLine> invited = inviting.operator(name, id, issuer, members.sealed(dir));
+                output.saved(invited, "Operator " + name + " is added. " + invited.result().text());
+                return ExitCode.DONE;
+            }
+            Credentials credentials =
+                    issuer.enrol(
+                            PeerIdentity.OPERATOR,
+                            name,
+                            revocations.begin(
+                                    subject,
+                                    InstantSource.system()
+                                            .instant()
+                                            .minus(CertificateAuthority.EARLY)),
+                            ClusterInit.MEMBER_VALIDITY,
+                            List.of());
+            Path file = OperatorFolder.write(home, context, name, credentials, dir);
+            Saved<ResourceView> saved;
+            try {
+                saved = record(cluster, id, name, credentials.chain().getFirst());
+            } catch (ApiException e) {
+                if (e.kind() != ApiException.Kind.UNKNOWN) {
+                    OperatorFolder.delete(home);
+                }
+                throw e;
+            }
+            Map<String, Object> result = new LinkedHashMap<>();
+            result.put("operator", name);
+            result.put("context", file.toString());
+            output.saved(
+                    saved.with(result),
+                    "Operator "
+                            + name
+                            + " is made. Give this folder to that person, and delete it here: "
+                            + home
+                            + "\nIn it: export HOLDFAST_CONTEXT=\"$PWD/"
+                            + file.getFileName()
+                            + "\"\n");
+            return ExitCode.DONE;
+        }
+    }
+
+    /** Revokes an operator. */
+    @Command(
+            name = "revoke",
+            description = "Refuse an operator from now on, at both sites, within seconds.",
+            footer = {"", "Example: holdfast operator revoke ada --reason 'left the company'"})
+    static final class Revoke extends ApiCommand {
+        @Parameters(index = "0", paramLabel = "NAME", description = "See: holdfast operator list.")
+        private String name = "";
+
+        @Mixin private Confirmation confirmation = new Confirmation();
+
+        @Override
+        int run(ClusterClient cluster, Output output) {
+            if (recorded(cluster, name).isEmpty()) {
+                throw new Problem(
+                        ExitCode.FAILED,
+                        "There is no operator " + name + ".",
+                        "See: holdfast operator list.");
+            }
+            return Revoking.revoke(
+                    cluster,
+                    output,
+                    confirmation,
+                    List.of(PeerIdentity.OPERATOR + "/" + name),
+                    "Operator " + name,
+                    "holdfast operator add " + name);
+        }
+    }
+
+    private record Listed(@JsonUnwrapped CertificateView certificate, @Nullable String rights) {}
+
+    /** Lists operators. */
+    @Command(
+            name = "list",
+            description = "List the operators.",
+            footer = {"", "Example: holdfast operator list --json"})
+    static final class Listing extends ApiCommand {
+        @Override
+        int run(ClusterClient cluster, Output output) {
+            List<CertificateView> operators =
+                    cluster.read(api -> api.certificates()).stream()
+                            .filter(c -> c.identity().startsWith(PeerIdentity.OPERATOR + "/"))
+                            .toList();
+            Map<String, String> rights = new HashMap<>();
+            cluster.read(api -> api.resources(Resource.Type.OPERATOR.word()))
+                    .forEach(r ->
+                            rights.put(
+                                    r.name(),
+                                    OperatorResource.of(r.toResource()).rights().toString()));
+            Text.Table table = new Text.Table("CERTIFICATE", "ROLES", "UNTIL", "");
+            operators.forEach(c ->
+                    table.row(
+                            c.identity(),
+                            rights.getOrDefault(c.name(), "unknown"),
+                            Text.time(c.until()),
+                            CertificatesCommand.remark(c)));
+            output.result(
+                    operators.stream().map(c -> new Listed(c, rights.get(c.name()))).toList(),
+                    table.toString());
+            return ExitCode.DONE;
+        }
+    }
+}

@@ -1,0 +1,153 @@
+package io.holdfast.node.cli;
+
+import io.holdfast.node.api.ApiException;
+import io.holdfast.node.api.ResourceView;
+import io.holdfast.node.init.ClusterInit;
+import io.holdfast.node.init.DomainShare;
+import io.holdfast.node.init.Keepsakes;
+import io.holdfast.node.init.OperatorContext;
+import io.holdfast.node.init.OperatorFolder;
+import io.holdfast.standard.DomainKeyResource;
+import io.holdfast.standard.Resource;
+import io.holdfast.transport.auth.CertificateAuthority;
+import io.holdfast.transport.pki.Credentials;
+import io.holdfast.transport.tls.PeerIdentity;
+import java.io.IOException;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.time.Instant;
+import java.time.InstantSource;
+import java.util.Arrays;
+import java.util.List;
+import java.util.concurrent.Callable;
+import org.jspecify.annotations.Nullable;
+import picocli.CommandLine.Command;
+import picocli.CommandLine.Model.CommandSpec;
+import picocli.CommandLine.Option;
+import picocli.CommandLine.Parameters;
+import picocli.CommandLine.Spec;
+
+/** Makes an operator where none is left. */
+@Command(
+        name = "recover",
+        description = {
+            "Become an operator with the passphrase alone, on a node that runs: when every operator's folder is lost.",
+            "While no site is active, nobody can list the new operator: then it lasts for a day."
+        },
+        footer = {
+            "",
+            "Example: holdfast operator recover ada --config /srv/holdfast/nodes/d1/node.yml"
+        })
+final class OperatorRecoverCommand implements Callable<Integer> {
+    private static final Duration UNLISTED = Duration.ofDays(1);
+
+    @Spec private CommandSpec spec = CommandSpec.create();
+
+    @Parameters(index = "0", paramLabel = "NAME", description = "Stands in the audit.")
+    private String name = "";
+
+    @Option(
+            names = "--config",
+            required = true,
+            paramLabel = "FILE",
+            description = "The node's node.yml.")
+    private Path config = Path.of("");
+
+    @Option(
+            names = "--folder",
+            paramLabel = "DIR",
+            description = "For key and context. Default: ~/.config/holdfast.")
+    private Path folder = CommonOptions.usualFolder();
+
+    @Option(
+            names = "--passphrase-file",
+            paramLabel = "FILE",
+            description = "First line: the passphrase. Default: ask.")
+    private @Nullable Path passphraseFile;
+
+    @Option(names = "--json", description = "Print one JSON value on stdout.")
+    private boolean json;
+
+    private record Recovered(String operator, String context, String until, boolean listed) {}
+
+    @Override
+    public Integer call() throws Exception {
+        Output output = new Output(spec.commandLine().getOut(), spec.commandLine().getErr(), json);
+        char[] passphrase = Passphrases.read(passphraseFile, false);
+        try {
+            Rescue rescue = Rescue.open(config, passphrase);
+            try (ClusterClient cluster = rescue.client(output::note)) {
+                recover(rescue, cluster, passphrase, output);
+            }
+            return ExitCode.DONE;
+        } finally {
+            Arrays.fill(passphrase, '\0');
+        }
+    }
+
+    private void recover(Rescue rescue, ClusterClient cluster, char[] passphrase, Output output)
+            throws IOException {
+        Instant begin =
+                Revoking.known(cluster)
+                        .begin(
+                                PeerIdentity.OPERATOR + "/" + name,
+                                InstantSource.system().instant().minus(CertificateAuthority.EARLY));
+        Credentials brief =
+                rescue.members().enrol(PeerIdentity.OPERATOR, name, begin, UNLISTED, List.of());
+        Path context =
+                OperatorFolder.fill(
+                        folder.toAbsolutePath().normalize(),
+                        cluster.context().name(),
+                        cluster.context().nodes(),
+                        name,
+                        brief,
+                        Keepsakes.issuer(rescue.home()));
+        Path identity = OperatorContext.read(context).identity();
+        for (ResourceView view :
+                cluster.read(api -> api.resources(Resource.Type.DOMAIN_KEY.word()))) {
+            DomainKeyResource key = DomainKeyResource.of(view.toResource());
+            DomainShare.of(key.domain(), KeyCommand.open(key, passphrase)).save(identity);
+        }
+        Credentials full =
+                rescue.members()
+                        .enrol(
+                                PeerIdentity.OPERATOR,
+                                name,
+                                begin,
+                                ClusterInit.MEMBER_VALIDITY,
+                                List.of());
+        boolean listed = list(cluster, full, output);
+        if (listed) {
+            full.save(identity);
+        }
+        String until =
+                (listed ? full : brief).chain().getFirst().getNotAfter().toInstant().toString();
+        output.result(
+                new Recovered(name, context.toString(), until, listed),
+                "You are operator "
+                        + name
+                        + " until "
+                        + until
+                        + (listed
+                                ? ". Revoke those whose folders are lost; see: holdfast operator list\n"
+                                : ". Repeat this command once a site is active, to stay one.\n")
+                        + CommonOptions.howToUse(context));
+    }
+
+    private boolean list(ClusterClient cluster, Credentials credentials, Output output) {
+        try {
+            var _ =
+                    OperatorCommand.record(
+                            cluster,
+                            OperatorCommand.recorded(cluster, name)
+                                    .map(ResourceView::id)
+                                    .orElseGet(Jobs::newId),
+                            name,
+                            credentials.chain().getFirst());
+            return true;
+        } catch (ApiException e) {
+            output.note("The cluster cannot list an operator now. " + e.getMessage());
+            return false;
+        }
+    }
+}

@@ -1,0 +1,336 @@
+package io.holdfast.node.cli;
+
+import io.holdfast.agent.orders.Permits;
+import io.holdfast.common.OneLine;
+import io.holdfast.node.api.OwnerApi;
+import io.holdfast.node.api.ResourceView;
+import io.holdfast.node.api.Saved;
+import io.holdfast.node.init.ClusterInit;
+import io.holdfast.node.init.RecordedKey;
+import io.holdfast.standard.OwnerResource;
+import io.holdfast.standard.Resource;
+import io.holdfast.standard.Rights;
+import io.holdfast.transport.auth.CertificateAuthority;
+import io.holdfast.transport.pki.Credentials;
+import io.holdfast.transport.tls.PeerIdentity;
+import io.holdfast.transport.tls.TlsMaterial;
+import java.io.IOException;
+import java.security.PublicKey;
+import java.security.cert.CertificateException;
+import java.time.Instant;
+import java.time.InstantSource;
+import java.util.Base64;
+import java.util.Comparator;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Optional;
+import java.util.TreeMap;
+import java.util.UUID;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
+import picocli.CommandLine.Command;
+import picocli.CommandLine.Mixin;
+import picocli.CommandLine.Option;
+import picocli.CommandLine.Parameters;
+
+/** Data owners. {@link RecordCommands} brings the commands that change them. */
+@Command(
+        name = "owner",
+        subcommands = {
+            OwnerCommand.Systems.class,
+            OwnerCommand.Verdicts.class,
+            OwnerCommand.Messages.class,
+            OwnerCommand.Permitting.class
+        },
+        footer = {"", "Example: holdfast owner systems --orphaned"})
+final class OwnerCommand {
+    private static Optional<String> declinedBy(OwnerApi.Owned system) {
+        return Optional.ofNullable(system.handover()).map(OwnerApi.Handover::declinedBy);
+    }
+
+    /** Lists clients with their owners. */
+    @Command(
+            name = "systems",
+            description =
+                    "List the clients with the people who answer for them, and whether these have certified a restore.",
+            footer = {"", "Example: holdfast owner systems --orphaned"})
+    static final class Systems extends ApiCommand {
+        @Option(
+                names = "--orphaned",
+                description =
+                        "Only those for which nobody can sign in to the portal, or whose owner says that they are not theirs.")
+        private boolean orphaned;
+
+        @Override
+        int run(ClusterClient cluster, Output output) {
+            List<OwnerApi.Owned> all =
+                    cluster.read(api -> api.systems()).stream()
+                            .filter(system ->
+                                    !orphaned
+                                            || system.people().isEmpty()
+                                            || declinedBy(system).isPresent())
+                            .toList();
+            Text.Table table =
+                    new Text.Table(
+                            "CLIENT", "OWNER", "PEOPLE", "ACCEPTED", "CERTIFICATION", "UNTIL");
+            all.forEach(system ->
+                    table.row(
+                            system.name(),
+                            system.owner(),
+                            system.people().isEmpty()
+                                    ? "ORPHANED"
+                                    : String.join(", ", system.people()),
+                            declinedBy(system)
+                                    .map(who -> "NO, says " + who)
+                                    .orElse(
+                                            system.people().isEmpty()
+                                                    ? "-"
+                                                    : system.handover() == null
+                                                            ? "yes"
+                                                            : "not yet"),
+                            system.certification().words(),
+                            Text.time(system.until())));
+            output.result(all, all.isEmpty() ? "None." : table.toString());
+            return ExitCode.DONE;
+        }
+    }
+
+    /** Lists a client's verdicts. */
+    @Command(
+            name = "verdicts",
+            description =
+                    "Show what the owners of a client have said of its restore tests; with --json, their signatures.",
+            footer = {"", "Example: holdfast owner verdicts payroll --json"})
+    static final class Verdicts extends ApiCommand {
+        @Parameters(index = "0", paramLabel = "CLIENT", description = "Its name or id.")
+        private String client = "";
+
+        @Override
+        int run(ClusterClient cluster, Output output) {
+            List<OwnerApi.Verdict> all = cluster.read(api -> api.verdicts(client));
+            Text.Table table =
+                    new Text.Table(
+                            "TESTED",
+                            "BACKUP OF",
+                            ">RESTORED",
+                            ">TOOK",
+                            "VERDICT",
+                            "BY",
+                            "COMMENT");
+            for (OwnerApi.Verdict verdict : all) {
+                OwnerApi.Judgement said = verdict.judgement();
+                table.row(
+                        Text.time(said.test().began()),
+                        Text.time(said.test().point()),
+                        Text.bytes(said.test().bytes()),
+                        Text.millis(said.test().millis()),
+                        verdict.flaw() != null
+                                ? "VOID: " + verdict.flaw()
+                                : said.satisfied() ? "satisfied" : "not satisfied",
+                        verdict.by(),
+                        said.comment());
+            }
+            output.result(
+                    all,
+                    all.isEmpty()
+                            ? "No owner has judged a restore test of " + client + "."
+                            : table.toString());
+            return ExitCode.DONE;
+        }
+    }
+
+    /** Shows a client's thread, and adds to it. */
+    @Command(
+            name = "messages",
+            description =
+                    "Show what the owners of a client have written to the backup team, and answer them.",
+            footer = {
+                "",
+                "Example: holdfast owner messages payroll --answer 'The rights are mended. Please test again.'"
+            })
+    static final class Messages extends ApiCommand {
+        @Parameters(index = "0", paramLabel = "CLIENT", description = "Its name or id.")
+        private String client = "";
+
+        @Option(
+                names = "--answer",
+                paramLabel = "TEXT",
+                description =
+                        "Is added first. Its owners see it in the portal, and are told of it.")
+        private @Nullable String answer;
+
+        @Override
+        int run(ClusterClient cluster, Output output) {
+            Optional<Saved<OwnerApi.Message>> saved =
+                    Optional.ofNullable(answer)
+                            .map(said ->
+                                    cluster.write(api ->
+                                            api.writeMessage(new OwnerApi.Writing(client, said))));
+            List<OwnerApi.Message> all =
+                    Stream.of(
+                                    cluster.read(api -> api.verdicts(client)).stream()
+                                            .flatMap(verdict -> verdict.asMessage().stream()),
+                                    cluster.read(api -> api.messages(client)).stream(),
+                                    saved.stream().map(Saved::result))
+                            .flatMap(some -> some)
+                            .distinct()
+                            .sorted(Comparator.comparingLong(message -> message.at().micros()))
+                            .toList();
+            Text.Table table = new Text.Table("WHEN", "WHO", "SAYS");
+            all.forEach(message ->
+                    table.row(
+                            Text.time(message.at()),
+                            message.by() + (message.ofOwner() ? " (owner)" : ""),
+                            OneLine.of(message.text())));
+            String shown =
+                    all.isEmpty() ? "Nobody has written about " + client + "." : table.toString();
+            saved.ifPresentOrElse(
+                    done -> output.saved(done.with(all), shown), () -> output.result(all, shown));
+            return ExitCode.DONE;
+        }
+    }
+
+    /** Signs permits. */
+    @Command(
+            name = "permit",
+            description = {
+                "Let an owner restore the backups of each of its clients onto the others, for two years. Needs the passphrase.",
+                "Repeat it when the owner gets or loses a client, and after a client was enrolled anew."
+            },
+            footer = {"", "Example: holdfast owner permit finance"})
+    static final class Permitting extends ApiCommand {
+        @Parameters(
+                index = "0",
+                arity = "0..1",
+                paramLabel = "OWNER",
+                description = "See: holdfast owner list.")
+        private @Nullable String name;
+
+        @Option(
+                names = "--all",
+                description = "Every owner that has several clients, or has a permit.")
+        private boolean all;
+
+        @Option(names = "--off", description = "Revoke the permit instead; needs no passphrase.")
+        private boolean off;
+
+        @Mixin private Members members = new Members();
+
+        @Override
+        int run(ClusterClient cluster, Output output) throws IOException, CertificateException {
+            if (all == (name != null)) {
+                throw new Problem(ExitCode.USAGE, "Whose permit?", "Name an owner, or give --all.");
+            }
+            Map<String, List<Resource>> clients =
+                    cluster.read(api -> api.resources(Resource.Type.CLIENT.word())).stream()
+                            .map(ResourceView::toResource)
+                            .collect(
+                                    Collectors.groupingBy(
+                                            client -> client.info().getOrDefault("owner", "")));
+            List<ResourceView> owners =
+                    cluster.read(api -> api.resources(Resource.Type.OWNER.word())).stream()
+                            .filter(owner ->
+                                    all
+                                            ? has(owner)
+                                                    || (!off
+                                                            && clients.getOrDefault(
+                                                                                    owner.name(),
+                                                                                    List.of())
+                                                                            .size()
+                                                                    > 1)
+                                            : owner.name().equals(name))
+                            .toList();
+            if (owners.isEmpty()) {
+                throw new Problem(
+                        ExitCode.FAILED,
+                        all
+                                ? "No owner has several clients, or a permit."
+                                : "There is no owner " + name + ".",
+                        "See: holdfast owner systems.");
+            }
+            CertificateAuthority issuer =
+                    off
+                            ? null
+                            : members.open(cluster.context().clusterDir())
+                                    .giving(Rights.of(Rights.Role.RESTORE_OPERATOR));
+            Map<String, List<String>> done = new TreeMap<>();
+            Saved<?> saved = null;
+            for (ResourceView owner : owners) {
+                List<Resource> own =
+                        off ? List.of() : clients.getOrDefault(owner.name(), List.of());
+                saved = write(cluster, owner, own, issuer);
+                List<String> names = own.stream().map(Resource::name).toList();
+                done.put(owner.name(), names);
+                output.note(
+                        "Owner "
+                                + owner.name()
+                                + (off
+                                        ? " has no permit."
+                                        : " may restore among: " + String.join(", ", names) + "."));
+            }
+            output.saved(
+                    Objects.requireNonNull(saved).with(done),
+                    (off ? "Revoked: " : "Signed: ")
+                            + done.size()
+                            + (done.size() == 1 ? " permit." : " permits."));
+            return ExitCode.DONE;
+        }
+
+        private static boolean has(ResourceView owner) {
+            return !owner.optional().getOrDefault(OwnerResource.PERMIT, "").isEmpty();
+        }
+
+        /** A node may have kept the permit before, so that one is revoked where it names a client or a key that this one does not. */
+        private static Saved<ResourceView> write(
+                ClusterClient cluster,
+                ResourceView owner,
+                List<Resource> clients,
+                @Nullable CertificateAuthority issuer)
+                throws CertificateException {
+            String signer = Permits.SIGNER + owner.id();
+            String subject = PeerIdentity.OPERATOR + "/" + signer;
+            Map<UUID, List<PublicKey>> keys =
+                    clients.stream().collect(Collectors.toMap(Resource::id, RecordedKey::all));
+            if (Permits.isWider(Permits.of(owner.toResource()), keys)) {
+                var _ =
+                        Revoking.revoke(
+                                cluster,
+                                List.of(subject),
+                                "the permit of owner " + owner.name() + " is replaced");
+            }
+            String permit = "";
+            if (issuer != null) {
+                Instant begin =
+                        Revoking.known(cluster)
+                                .begin(
+                                        subject,
+                                        InstantSource.system()
+                                                .instant()
+                                                .minus(CertificateAuthority.EARLY));
+                // The key is thrown away: it signs nothing else.
+                Credentials key =
+                        issuer.enrol(
+                                PeerIdentity.OPERATOR,
+                                signer,
+                                begin,
+                                ClusterInit.MEMBER_VALIDITY,
+                                List.of());
+                permit =
+                        Base64.getEncoder()
+                                .encodeToString(
+                                        Permits.make(
+                                                        keys,
+                                                        TlsMaterial.of(
+                                                                key, InstantSource.fixed(begin)))
+                                                .toByteArray());
+            }
+            ResourceView next =
+                    ResourceView.of(
+                            owner.toResource().withOptional(OwnerResource.PERMIT, permit),
+                            owner.version());
+            return cluster.write(api -> api.putResource(next));
+        }
+    }
+}

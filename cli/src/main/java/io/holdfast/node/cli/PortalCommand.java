@@ -1,0 +1,292 @@
+package io.holdfast.node.cli;
+
+import io.holdfast.common.DurableFile;
+import io.holdfast.common.FileAccess;
+import io.holdfast.common.config.PortalConfig;
+import io.holdfast.common.config.PortalRunner;
+import io.holdfast.node.api.ResourceView;
+import io.holdfast.node.api.Saved;
+import io.holdfast.node.init.ClusterFiles;
+import io.holdfast.node.init.ClusterInit;
+import io.holdfast.node.init.OperatorContext;
+import io.holdfast.standard.Endpoint;
+import io.holdfast.standard.Resource;
+import io.holdfast.transport.auth.CertificateAuthority;
+import io.holdfast.transport.pki.Credentials;
+import io.holdfast.transport.pki.FormatOneIdentity;
+import io.holdfast.transport.tls.PeerIdentity;
+import java.io.IOException;
+import java.nio.charset.StandardCharsets;
+import java.nio.file.Path;
+import java.time.InstantSource;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Optional;
+import java.util.ServiceLoader;
+import java.util.TreeMap;
+import java.util.concurrent.Callable;
+import org.jspecify.annotations.Nullable;
+import picocli.CommandLine.Command;
+import picocli.CommandLine.Mixin;
+import picocli.CommandLine.Option;
+import picocli.CommandLine.Parameters;
+
+/** The data owners' portal: running one, and who is one. */
+@Command(
+        name = "portal",
+        description = "Run the data owners' portal until it is told to stop (SIGTERM).",
+        subcommands = {
+            PortalCommand.Add.class,
+            PortalCommand.Listing.class,
+            PortalCommand.Revoke.class
+        },
+        footer = {"", "Example: holdfast portal --config /srv/holdfast-portal/portal.yml"})
+final class PortalCommand implements Callable<Integer> {
+    private static final String ADDRESS = "address";
+    private static final String UNTIL = "until";
+
+    @Option(
+            names = "--config",
+            paramLabel = "FILE",
+            description = "The portal.yml that 'portal add' wrote.")
+    private @Nullable Path config;
+
+    @Override
+    public Integer call() throws Exception {
+        if (config == null) {
+            throw new Problem(
+                    ExitCode.USAGE,
+                    "Which portal? Name its configuration with --config.",
+                    "To make one: holdfast portal add --help");
+        }
+        FileAccess.requireReadable(config);
+        PortalConfig read = PortalConfig.load(config);
+        FormatOneIdentity.refuse(read.identity(), "The identity " + read.identity());
+        ServiceLoader.load(PortalRunner.class)
+                .findFirst()
+                .orElseThrow(() ->
+                        new Problem(
+                                ExitCode.FAILED,
+                                "The portal's program is not on the class path.",
+                                "Start it with the script, and give --config first."))
+                .run(read);
+        return ExitCode.DONE;
+    }
+
+    private static List<ResourceView> all(ClusterClient cluster) {
+        return cluster.read(api -> api.resources(Resource.Type.PORTAL.word()));
+    }
+
+    private static String address(ResourceView portal) {
+        return "https://" + portal.info().get(ADDRESS);
+    }
+
+    static List<String> addresses(ClusterClient cluster) {
+        return all(cluster).stream().map(PortalCommand::address).toList();
+    }
+
+    /** Where data owners are sent: to the first portal by name. */
+    static String address(ClusterClient cluster) {
+        return all(cluster).stream()
+                .findFirst()
+                .map(PortalCommand::address)
+                .orElseThrow(() ->
+                        new Problem(
+                                ExitCode.FAILED,
+                                "A data owner signs in at a portal, and there is none; nothing was done.",
+                                "Make one first: holdfast portal add --help"));
+    }
+
+    /** Adds a portal. */
+    @Command(
+            name = "add",
+            description =
+                    "Make the folder of a portal: its key, its certificate for two years, and portal.yml. Needs the passphrase.",
+            footer = {
+                "",
+                "Example: holdfast portal add main --address backups.acme.example --folder portal"
+            })
+    static final class Add extends ApiCommand {
+        @Parameters(
+                index = "0",
+                paramLabel = "NAME",
+                description = "Of this portal. Links for new owners lead to the first by name.")
+        private String name = "";
+
+        @Option(
+                names = "--address",
+                required = true,
+                paramLabel = "HOST[:PORT]",
+                description = "Where browsers reach it; no node's host. Default port: 8686.")
+        private String address = "";
+
+        @Option(
+                names = "--folder",
+                required = true,
+                paramLabel = "DIR",
+                description = "A new one, to be carried to that host.")
+        private @Nullable Path folder;
+
+        @Option(
+                names = "--renew",
+                description =
+                        "The portal is there, and gets a new certificate: put the new folder's identity in the place of its old one, and start it again.")
+        private boolean renew;
+
+        @Mixin private Members members = new Members();
+
+        @Override
+        int run(ClusterClient cluster, Output output) throws IOException {
+            Endpoint given = Endpoint.parse(address);
+            Endpoint at = Endpoint.of(given.host(), given.port().orElse(PortalConfig.PORT));
+            Path home = Objects.requireNonNull(folder);
+            List<Endpoint> nodes =
+                    cluster.context().nodes().stream().map(OperatorContext.Node::rest).toList();
+            if (nodes.stream().anyMatch(node -> node.host().equalsIgnoreCase(at.host()))) {
+                throw new Problem(
+                        ExitCode.USAGE,
+                        at.host()
+                                + " is a node's host: browsers would send this portal the cookies of that node's console.",
+                        "Give the portal a name or an address of its own.");
+            }
+            Optional<ResourceView> old =
+                    all(cluster).stream().filter(portal -> portal.name().equals(name)).findFirst();
+            if (old.isEmpty() && renew) {
+                throw new Problem(
+                        ExitCode.FAILED,
+                        "There is no portal " + name + ".",
+                        "See: holdfast portal list.");
+            }
+            if (old.isPresent() && !renew) {
+                throw new Problem(
+                        ExitCode.FAILED,
+                        "There is a portal " + name + " already.",
+                        "Choose another name. For a new certificate, add --renew.");
+            }
+            if (ClusterFiles.isOccupied(home)) {
+                throw new Problem(
+                        ExitCode.USAGE,
+                        "Folder " + home + " is not empty.",
+                        "Name a new one with --folder.");
+            }
+            Credentials own =
+                    members.open(cluster.context().clusterDir())
+                            .enrol(
+                                    PeerIdentity.PORTAL,
+                                    name,
+                                    Revoking.known(cluster)
+                                            .begin(
+                                                    PeerIdentity.PORTAL + "/" + name,
+                                                    InstantSource.system()
+                                                            .instant()
+                                                            .minus(CertificateAuthority.EARLY)),
+                                    ClusterInit.MEMBER_VALIDITY,
+                                    List.of(at.host()));
+            Map<String, String> info =
+                    Map.of(
+                            ADDRESS,
+                            at.toString(),
+                            UNTIL,
+                            own.chain().getFirst().getNotAfter().toInstant().toString());
+            ResourceView listed =
+                    new ResourceView(
+                            old.map(ResourceView::id).orElseGet(Jobs::newId),
+                            -1,
+                            "",
+                            "",
+                            name,
+                            Resource.Type.PORTAL.word(),
+                            info,
+                            null,
+                            Map.of());
+            // Listed before its key is anywhere: what is listed can be revoked.
+            Saved<ResourceView> saved = cluster.write(api -> api.putResource(listed));
+            Path file = home.resolve("portal.yml");
+            own.save(home.resolve("identity"));
+            DurableFile.write(file, PortalConfig.print(at, nodes).getBytes(StandardCharsets.UTF_8));
+            output.saved(
+                    saved.with(
+                            new TreeMap<>(
+                                    Map.of(
+                                            "portal",
+                                            name,
+                                            ADDRESS,
+                                            address(listed),
+                                            "config",
+                                            file.toString()))),
+                    "Portal "
+                            + name
+                            + " is made, for "
+                            + address(listed)
+                            + (renew
+                                    ? ". Put "
+                                            + home.resolve("identity")
+                                            + " in the place of its old identity"
+                                    : ". Carry its folder to that host")
+                            + ", and start it there: holdfast portal --config "
+                            + file
+                            + "\n");
+            return ExitCode.DONE;
+        }
+    }
+
+    /** Lists portals. */
+    @Command(
+            name = "list",
+            description = "List the portals.",
+            footer = {"", "Example: holdfast portal list --json"})
+    static final class Listing extends ApiCommand {
+        @Override
+        int run(ClusterClient cluster, Output output) {
+            List<ResourceView> all = all(cluster);
+            Text.Table table = new Text.Table("PORTAL", "ADDRESS", "CERTIFICATE UNTIL");
+            all.forEach(p -> table.row(p.name(), address(p), p.info().getOrDefault(UNTIL, "-")));
+            output.result(all, all.isEmpty() ? "None yet." : table.toString());
+            return ExitCode.DONE;
+        }
+    }
+
+    /** Revokes a portal. */
+    @Command(
+            name = "revoke",
+            description = "Refuse a portal from now on, at both sites.",
+            footer = {
+                "",
+                "Example: holdfast portal revoke main --reason 'its machine was broken into'"
+            })
+    static final class Revoke extends ApiCommand {
+        @Parameters(index = "0", paramLabel = "NAME", description = "See: holdfast portal list.")
+        private String name = "";
+
+        @Mixin private Confirmation confirmation = new Confirmation();
+
+        @Override
+        int run(ClusterClient cluster, Output output) {
+            ResourceView portal =
+                    all(cluster).stream()
+                            .filter(p -> p.name().equals(name))
+                            .findFirst()
+                            .orElseThrow(() ->
+                                    new Problem(
+                                            ExitCode.FAILED,
+                                            "There is no portal " + name + ".",
+                                            "See: holdfast portal list."));
+            confirmation.require(
+                    cluster.context().name(),
+                    "Portal " + name + " will be refused by every node, for ever.",
+                    output);
+            var _ =
+                    Revoking.revoke(
+                            cluster,
+                            List.of(PeerIdentity.PORTAL + "/" + name),
+                            confirmation.reason());
+            output.saved(
+                    cluster.write(api -> api.deleteResource(portal.id())),
+                    "Portal "
+                            + name
+                            + " is revoked. If it was in wrong hands, so are the passwords typed there: holdfast user set NAME --reset");
+            return ExitCode.DONE;
+        }
+    }
+}

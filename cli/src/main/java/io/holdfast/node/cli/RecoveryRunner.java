@@ -1,0 +1,66 @@
+package io.holdfast.node.cli;
+
+import io.holdfast.common.config.ConfigException;
+import io.holdfast.node.config.NodeConfig;
+import io.holdfast.node.init.OpenedMbr;
+import io.holdfast.standard.Epoch;
+import java.io.IOException;
+import java.nio.file.Path;
+import java.util.Optional;
+import java.util.Set;
+import java.util.function.Consumer;
+
+/**
+ * What the commands run that work on a node's own files. Found by {@link java.util.ServiceLoader}. Each method
+ * blocks, tells its {@link Findings} as it goes, and refuses by an {@link io.holdfast.node.api.ApiException}.
+ */
+public interface RecoveryRunner {
+    /**
+     * What {@code holdfast recover} is asked for.
+     *
+     * @param folder below which the folders of the node and of the operator are made
+     * @param store that has survived; empty: one is looked for where the node keeps its own
+     * @param node which one this machine is; empty: the one whose address it has
+     * @param operator name of the operator who is made
+     * @param reason why, for the audit; maybe empty
+     * @param lost other nodes of the site whose disks are lost, too
+     * @param above an epoch that somebody is known to have obeyed
+     */
+    record Wish(
+            Path folder,
+            Optional<Path> store,
+            Optional<String> node,
+            String operator,
+            String reason,
+            Set<String> lost,
+            Optional<Epoch> above) {}
+
+    /**
+     * Makes this machine a node that was lost.
+     *
+     * @param confirm is told what cannot be undone, before that is done; throws when it shall not be
+     */
+    void recover(OpenedMbr mbr, Wish wish, Consumer<String> confirm, Findings findings)
+            throws IOException, ConfigException, InterruptedException;
+
+    /**
+     * Plays a recovery through in a sandbox, and changes nothing else.
+     *
+     * @param store to recover from; empty: from the nodes that run
+     * @param samples how many backups of that store are read to their last byte
+     */
+    void verify(OpenedMbr mbr, Optional<Path> store, int samples, Findings findings)
+            throws IOException, InterruptedException;
+
+    /**
+     * Gives the catalog of a stopped node the rows that it lacks of a store's backups.
+     *
+     * @param anew whether an embedded database is set aside first
+     */
+    void rebuildCatalog(NodeConfig node, Path store, boolean anew, Findings findings)
+            throws IOException;
+
+    /** Moves the catalog of a stopped node into a MariaDB database; with none, into the embedded one. */
+    void moveCatalog(NodeConfig node, Optional<NodeConfig.MariaDb> to, Findings findings)
+            throws IOException, ConfigException;
+}

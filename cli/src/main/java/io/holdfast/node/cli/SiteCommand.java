@@ -1,0 +1,247 @@
+package io.holdfast.node.cli;
+
+import com.fasterxml.jackson.annotation.JsonUnwrapped;
+import io.holdfast.common.config.ConfigException;
+import io.holdfast.node.api.GcView;
+import io.holdfast.node.api.Requests;
+import io.holdfast.node.api.Saved;
+import io.holdfast.node.api.SiteApi;
+import io.holdfast.node.api.SitesView;
+import io.holdfast.node.api.StatusView;
+import io.holdfast.node.init.ClusterFiles;
+import io.holdfast.node.init.ClusterPlan;
+import io.holdfast.node.init.Keepsakes;
+import io.holdfast.node.init.MemberJoin;
+import io.holdfast.node.init.NodeEnrolment;
+import io.holdfast.standard.Endpoint;
+import io.holdfast.standard.Json;
+import io.holdfast.standard.Mbr;
+import io.holdfast.standard.MbrFormat;
+import io.holdfast.standard.NodeAddress;
+import io.holdfast.standard.Site;
+import io.holdfast.transport.auth.CertificateAuthority;
+import io.holdfast.transport.join.Newcomer;
+import io.holdfast.transport.join.Token;
+import java.io.IOException;
+import java.net.InetSocketAddress;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.security.SecureRandom;
+import java.time.InstantSource;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.stream.IntStream;
+import java.util.stream.Stream;
+import picocli.CommandLine.Command;
+import picocli.CommandLine.Mixin;
+import picocli.CommandLine.Option;
+import picocli.CommandLine.Parameters;
+
+/** What can be said of a site. */
+@Command(
+        name = "site",
+        description = "Add the DR site or a witness, remove one, or declare a site lost.",
+        subcommands = {SiteCommand.Add.class, SiteCommand.Remove.class, SiteCommand.Abandon.class},
+        footer = {"", "Example: holdfast site add dr --host backup2.dr.example"})
+final class SiteCommand {
+    static Saved<Mbr> change(ClusterClient cluster, SiteApi.SiteChange change) {
+        Saved<String> saved = cluster.write(api -> api.changeSite(change));
+        Mbr mbr = MbrFormat.fromJson(Json.parse(saved.result()));
+        cluster.learn(SitesView.of(mbr));
+        return saved.with(mbr);
+    }
+
+    /** Adds DR or the witness. */
+    @Command(
+            name = "add",
+            description = {
+                "Add the DR site, or a witness to two sites, while backups go on, and print what to run there.",
+                "DR receives all that was backed up before. With a witness, DR takes over by itself."
+            },
+            footer = {
+                "",
+                "Example: holdfast site add dr --host backup2.dr.example",
+                "         holdfast site add witness --host w.example"
+            })
+    static final class Add extends ApiCommand {
+        @Parameters(index = "0", paramLabel = "SITE", description = "dr or witness.")
+        private String site = "";
+
+        @Option(
+                names = "--host",
+                required = true,
+                split = ",",
+                paramLabel = "HOST",
+                description =
+                        "Name or address by which all machines reach it. For dr as many as site local has; the first serves catalog and storage.")
+        private List<String> hosts = List.of();
+
+        @Mixin private Members members = new Members();
+        @Mixin private Validity validity = new Validity();
+
+        @Option(
+                names = "--folder",
+                description = "Write the nodes' folders here instead, to be carried there.")
+        private boolean folder;
+
+        private record Added(@JsonUnwrapped SitesView sites, List<JoinLine> join) {}
+
+        /** Joins here in the node's place. @return its {@code node.yml} */
+        static Path write(Path dir, String node, JoinLine line, Output output)
+                throws IOException, ConfigException {
+            Path home = ClusterFiles.node(dir, node);
+            if (Files.exists(home)) {
+                Files.move(
+                        home, home.resolveSibling(node + ".before-" + System.currentTimeMillis()));
+            }
+            Newcomer newcomer = new Newcomer(Token.parse(line.token()), dir, output::note);
+            Path config =
+                    new MemberJoin(newcomer.claim(), InstantSource.system(), new SecureRandom())
+                            .node(dir);
+            newcomer.done().ifPresent(output::note);
+            return config;
+        }
+
+        @Override
+        int run(ClusterClient cluster, Output output) throws IOException, ConfigException {
+            Site added = Site.ofWord(site);
+            InitCommand.requireHosts("--host", hosts, "");
+            if (hosts.isEmpty()) {
+                throw new Problem(
+                        ExitCode.USAGE, "--host names no host.", "See: holdfast site add --help");
+            }
+            List<String> names = hosts.stream().map(h -> Endpoint.ofHost(h).host()).toList();
+            Path dir = members.clusterDir(cluster.context().clusterDir());
+            for (String host : names) {
+                if (new InetSocketAddress(host, 0).isUnresolved()) {
+                    output.note(
+                            "! This machine does not know the name "
+                                    + host
+                                    + ". Every node has to; if it is mistyped: holdfast site remove "
+                                    + added.word());
+                }
+            }
+            CertificateAuthority issuer = members.open(dir);
+            Keepsakes sealed = members.sealed(dir);
+            Inviting inviting = new Inviting(cluster, validity);
+            Saved<Mbr> saved = change(cluster, new SiteApi.SiteChange(added.word(), names));
+            StringBuilder text = new StringBuilder("Site " + added.word() + " is added. ");
+            text.append(folder ? "Bring each folder to its machine, and start it there:\n" : "");
+            List<JoinLine> lines = new ArrayList<>();
+            for (NodeAddress node : saved.result().nodes(added)) {
+                JoinLine line =
+                        inviting.node(node.id(), added, node.host(), issuer, sealed, true).result();
+                if (folder) {
+                    text.append(
+                            "  holdfast server --config "
+                                    + write(dir, node.id(), line, output)
+                                    + "\n");
+                } else {
+                    lines.add(line);
+                    text.append(line.text());
+                }
+            }
+            text.append(
+                    "The MBR has changed: put a new copy of a node's mbr.json into the safe.\n");
+            output.saved(
+                    saved.with(new Added(SitesView.of(saved.result()), lines)), text.toString());
+            return ExitCode.DONE;
+        }
+    }
+
+    /** Removes DR or the witness. */
+    @Command(
+            name = "remove",
+            description = {
+                "Remove the witness, or then the DR site, while backups go on. Its nodes are revoked; nothing on their disks is deleted.",
+                "A witness need not answer. A DR site that is lost is declared so first: holdfast site abandon dr."
+            },
+            footer = {
+                "",
+                "Example: holdfast site remove witness --reason 'moves to another place'"
+            })
+    static final class Remove extends ApiCommand {
+        @Parameters(index = "0", paramLabel = "SITE", description = "witness or dr.")
+        private String site = "";
+
+        @Mixin private Confirmation confirmation = new Confirmation();
+
+        @Override
+        int run(ClusterClient cluster, Output output) {
+            Site removed = Site.ofWord(site);
+            if (removed != Site.LOCAL) {
+                confirmation.require(
+                        cluster.context().name(),
+                        removed == Site.WITNESS
+                                ? "Without a witness DR takes over by command only."
+                                : "Without site dr every backup is UNPROTECTED; of a lost one, what it alone kept ends.",
+                        output);
+            }
+            List<String> listed =
+                    cluster.read(api -> api.status()).members().stream()
+                            .filter(member -> member.site().equals(removed.word()))
+                            .map(StatusView.Member::node)
+                            .toList();
+            Saved<Mbr> saved = change(cluster, new SiteApi.SiteChange(removed.word(), List.of()));
+            // By the names that they had: after an interruption the MBR lists them no more.
+            int count = removed == Site.WITNESS ? 1 : saved.result().nodes(Site.LOCAL).size();
+            List<String> nodes =
+                    Stream.concat(
+                                    IntStream.rangeClosed(1, count)
+                                            .mapToObj(n -> ClusterPlan.nodeId(removed, n)),
+                                    listed.stream())
+                            .distinct()
+                            .toList();
+            Revoking.revoke(
+                    cluster,
+                    nodes.stream().flatMap(n -> NodeEnrolment.subjects(n).stream()).toList(),
+                    "site removed: " + confirmation.reason());
+            StringBuilder text =
+                    new StringBuilder(
+                            "Site "
+                                    + removed.word()
+                                    + " is removed, and its certificates are revoked. Stop it there:\n");
+            nodes.forEach(
+                    n -> text.append("  systemctl disable --now holdfast-server@" + n + "\n"));
+            output.saved(saved.with(SitesView.of(saved.result())), text.toString());
+            return ExitCode.DONE;
+        }
+    }
+
+    /** Declares a site lost. */
+    @Command(
+            name = "abandon",
+            description = {
+                "Declare the other site lost for good: the collection of garbage waits for it no more, and"
+                        + " this site goes on by itself after a restart.",
+                "Refused while it answers. It ends by itself when the site is heard again; deletion begins after"
+                        + " a week (undeleteSeconds in node.yml)."
+            },
+            footer = {"", "Example: holdfast site abandon local --reason 'burnt down'"})
+    static final class Abandon extends ApiCommand {
+        @Parameters(index = "0", paramLabel = "SITE", description = "local or dr.")
+        private String site = "";
+
+        @Mixin private Confirmation confirmation = new Confirmation();
+
+        @Override
+        int run(ClusterClient cluster, Output output) {
+            Site lost = Site.ofWord(site);
+            confirmation.require(
+                    cluster.context().name(),
+                    "What site "
+                            + lost.word()
+                            + " alone may still refer to is not kept for its sake any more.",
+                    output);
+            Saved<GcView> saved =
+                    cluster.write(api ->
+                            api.abandonSite(
+                                    new Requests.Abandon(
+                                            lost.word(),
+                                            cluster.context().operator(),
+                                            confirmation.reason())));
+            output.saved(saved, GcCommand.show(saved.result()));
+            return ExitCode.DONE;
+        }
+    }
+}

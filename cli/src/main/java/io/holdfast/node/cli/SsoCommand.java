@@ -1,0 +1,203 @@
+package io.holdfast.node.cli;
+
+import io.holdfast.node.api.ResourceView;
+import io.holdfast.node.api.Saved;
+import io.holdfast.node.init.Pass;
+import io.holdfast.node.init.SignOn;
+import io.holdfast.standard.Resource;
+import io.holdfast.transport.pki.Pem;
+import java.io.IOException;
+import java.nio.file.Path;
+import java.security.SecureRandom;
+import java.util.Optional;
+import java.util.UUID;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
+import picocli.CommandLine.Command;
+import picocli.CommandLine.Mixin;
+import picocli.CommandLine.Option;
+import picocli.CommandLine.Parameters;
+
+/** Single sign-on by OpenID Connect. */
+@Command(
+        name = "sso",
+        description = "Single sign-on to the web console and to the portals, by OpenID Connect.",
+        subcommands = {SsoCommand.Change.class, SsoCommand.Show.class, SsoCommand.Remove.class},
+        footer = {"", "Example: holdfast sso show"})
+final class SsoCommand {
+    /** The option that says for whom. */
+    static final class Door {
+        @Option(
+                names = "--portal",
+                description =
+                        "For data owners at the portals, and not for the console. They need a client of their own at the provider.")
+        private boolean portal;
+    }
+
+    private static Optional<ResourceView> recorded(ClusterClient cluster, boolean portal) {
+        return cluster.read(api -> api.resources(Resource.Type.SIGN_ON.word())).stream()
+                .filter(r -> r.name().equals(SignOn.name(portal)))
+                .findFirst();
+    }
+
+    static ResourceView required(ClusterClient cluster, boolean portal) {
+        return recorded(cluster, portal)
+                .orElseThrow(() ->
+                        new Problem(
+                                ExitCode.FAILED,
+                                portal
+                                        ? "The portals have no single sign-on."
+                                        : "This cluster has no single sign-on.",
+                                "See: holdfast sso set --help"));
+    }
+
+    private static String text(SignOn provider, ClusterClient cluster, boolean portal) {
+        Stream<String> doors =
+                portal
+                        ? PortalCommand.addresses(cluster).stream()
+                        : cluster.context().nodes().stream().map(n -> Pass.console(n.rest()));
+        return "People sign in at %s, where this cluster is client %s. They are known by the claim %s.%nAllow these redirect addresses there, under the names that browsers use:%n"
+                        .formatted(provider.issuer(), provider.client(), provider.nameClaim())
+                + doors.map(door -> "  " + door + SignOn.WAY_BACK + "\n")
+                        .collect(Collectors.joining())
+                + (provider.knowsByMail()
+                        ? "The provider must mark addresses as verified. By default, Entra ID and authentik do not: use --name-claim oid for the first, sub for the second.\n"
+                        : "")
+                + "Let somebody in: holdfast user add NAME --role ROLE --sso WHO\n";
+    }
+
+    /** Names the provider. */
+    @Command(
+            name = "set",
+            description =
+                    "Name the provider, with all its settings. Users with a password do not depend on it.",
+            footer = {
+                "",
+                "Example: holdfast sso set https://id.acme.example/realms/it --client-id holdfast --secret-file secret.txt"
+            })
+    static final class Change extends ApiCommand {
+        private static final int MAX_PEM_BYTES = 16 << 10;
+
+        @Parameters(
+                index = "0",
+                paramLabel = "ISSUER",
+                description = "The provider's address, exactly as in its tokens.")
+        private String issuer = "";
+
+        @Option(
+                names = "--client-id",
+                required = true,
+                paramLabel = "ID",
+                description = "What the provider calls this cluster.")
+        private String client = "";
+
+        @Option(
+                names = "--secret-file",
+                paramLabel = "FILE",
+                description = "First line: that client's secret. Default: it is a public client.")
+        private @Nullable Path secretFile;
+
+        @Option(
+                names = "--name-claim",
+                paramLabel = "CLAIM",
+                description =
+                        "Says who somebody is; nobody must be able to choose it. Default: email, where it is verified. For Entra ID: oid. For authentik: sub.")
+        private String nameClaim = "email";
+
+        @Option(
+                names = "--key-claim",
+                paramLabel = "CLAIM",
+                description =
+                        "In which the provider keeps a secret for each user. Without one, a stolen node can act as these users.")
+        private String keyClaim = "";
+
+        @Option(
+                names = "--file",
+                paramLabel = "FILE",
+                description =
+                        "The authority that certifies the provider, in PEM. Default: a public one.")
+        private @Nullable Path authority;
+
+        @Mixin private Door door = new Door();
+
+        @Override
+        int run(ClusterClient cluster, Output output) throws IOException {
+            String pem = authority == null ? "" : Pem.text(Pem.readCertificates(authority));
+            if (pem.length() > MAX_PEM_BYTES) {
+                throw new Problem(
+                        ExitCode.USAGE,
+                        authority + " has too many certificates.",
+                        "Name a file with the provider's authority alone.");
+            }
+            SignOn open = new SignOn(issuer, client, "", nameClaim, keyClaim, pem);
+            if (recorded(cluster, !door.portal)
+                    .filter(other -> SignOn.of(other.info()).isSameClient(open))
+                    .isPresent()) {
+                throw new Problem(
+                        ExitCode.USAGE,
+                        "Console and portals must not be the same client of the provider: a stolen portal could catch an administrator's code.",
+                        "Make another client there, and name it with --client-id.");
+            }
+            Accounts accounts = new Accounts(cluster);
+            SignOn next =
+                    secretFile == null
+                            ? open
+                            : open.withSecret(
+                                    Accounts.secret(secretFile),
+                                    accounts.nodesKey(),
+                                    new SecureRandom());
+            Optional<ResourceView> old = recorded(cluster, door.portal);
+            ResourceView view =
+                    ResourceView.of(
+                            next.toResource(
+                                    old.map(ResourceView::id).orElseGet(Jobs::newId), door.portal),
+                            -1);
+            Saved<ResourceView> saved = cluster.write(api -> api.putResource(view));
+            boolean another =
+                    old.filter(o -> !SignOn.of(o.info()).binding().equals(next.binding()))
+                            .isPresent();
+            output.saved(
+                    saved.with(saved.result().without(SignOn.SECRET)),
+                    text(next, cluster, door.portal)
+                            + (another
+                                    ? "Users of the provider before cannot sign in until: holdfast user set NAME --sso WHO"
+                                    : ""));
+            return ExitCode.DONE;
+        }
+    }
+
+    /** Shows the provider. */
+    @Command(
+            name = "show",
+            description = "Show the provider, and what it has to know.",
+            footer = {"", "Example: holdfast sso show --json"})
+    static final class Show extends ApiCommand {
+        @Mixin private Door door = new Door();
+
+        @Override
+        int run(ClusterClient cluster, Output output) {
+            ResourceView view = required(cluster, door.portal);
+            output.result(view, text(SignOn.of(view.info()), cluster, door.portal));
+            return ExitCode.DONE;
+        }
+    }
+
+    /** Forgets the provider. */
+    @Command(
+            name = "remove",
+            description = "Turn single sign-on off. Its users stay, and cannot sign in again.",
+            footer = {"", "Example: holdfast sso remove"})
+    static final class Remove extends ApiCommand {
+        @Mixin private Door door = new Door();
+
+        @Override
+        int run(ClusterClient cluster, Output output) {
+            UUID id = required(cluster, door.portal).id();
+            output.saved(
+                    cluster.write(api -> api.deleteResource(id)),
+                    "Single sign-on is off. Open sessions go on; to end them: holdfast user remove NAME");
+            return ExitCode.DONE;
+        }
+    }
+}

@@ -1,0 +1,137 @@
+package io.holdfast.node.cli;
+
+import io.holdfast.common.config.ConfigException;
+import io.holdfast.node.api.Saved;
+import io.holdfast.node.api.SiteApi;
+import io.holdfast.node.api.StatusView;
+import io.holdfast.node.config.NodeConfig;
+import io.holdfast.node.init.Keepsakes;
+import io.holdfast.node.init.NodeEnrolment;
+import io.holdfast.standard.Endpoint;
+import io.holdfast.standard.Site;
+import io.holdfast.transport.auth.CertificateAuthority;
+import java.io.IOException;
+import java.nio.file.Path;
+import java.util.List;
+import picocli.CommandLine.Command;
+import picocli.CommandLine.Mixin;
+import picocli.CommandLine.Option;
+import picocli.CommandLine.Parameters;
+
+/** Storage nodes come and go. The other nodes of a site are its quorum, and stay. */
+final class StorageNodeCommands {
+    private StorageNodeCommands() {}
+
+    private record Changed(String node, String site, List<JoinLine> join) {}
+
+    /** Adds one. */
+    @Command(
+            name = "add",
+            description = {
+                "Add a storage node to a site while backups go on, and print what to run there.",
+                "It keeps nothing until a device names it: holdfast device set NAME --storages l1,l4."
+            },
+            footer = {"", "Example: holdfast node add l4 --role storage --host store4.example"})
+    static final class Add extends ApiCommand {
+        @Parameters(index = "0", paramLabel = "NODE", description = "Its name, such as l4.")
+        private String node = "";
+
+        @Option(
+                names = "--role",
+                paramLabel = "storage",
+                description = "The only one that can be added: a storage node has no vote.")
+        private String role = NodeConfig.STORAGE;
+
+        @Option(
+                names = "--host",
+                required = true,
+                paramLabel = "HOST",
+                description = "Name or address by which all machines reach it.")
+        private String host = "";
+
+        @Option(names = "--site", paramLabel = "local|dr", description = "Default: local.")
+        private String site = Site.LOCAL.word();
+
+        @Mixin private Members members = new Members();
+        @Mixin private Validity validity = new Validity();
+
+        @Option(
+                names = "--folder",
+                description = "Write the node's folder here instead, to be carried there.")
+        private boolean folder;
+
+        @Override
+        int run(ClusterClient cluster, Output output) throws IOException, ConfigException {
+            if (!role.equals(NodeConfig.STORAGE)) {
+                throw new Problem(
+                        ExitCode.USAGE,
+                        "A node of role " + role + " cannot be added: those are a site's quorum.",
+                        "Say --role storage; or see: holdfast site add --help");
+            }
+            Site at = Site.ofWord(site);
+            InitCommand.requireHosts("--host", List.of(host), "");
+            String name = Endpoint.ofHost(host).host();
+            Path dir = members.clusterDir(cluster.context().clusterDir());
+            CertificateAuthority issuer = members.open(dir);
+            Keepsakes sealed = members.sealed(dir);
+            Inviting inviting = new Inviting(cluster, validity);
+            Saved<?> saved =
+                    SiteCommand.change(
+                            cluster, new SiteApi.SiteChange(at.word(), List.of(name), node));
+            JoinLine line = inviting.node(node, at, name, issuer, sealed, true).result();
+            output.saved(
+                    saved.with(new Changed(node, at.word(), folder ? List.of() : List.of(line))),
+                    "Storage node "
+                            + node
+                            + " is added to site "
+                            + at.word()
+                            + ". "
+                            + (folder
+                                    ? "Bring its folder to its machine, and start it there:\n  holdfast server --config "
+                                            + SiteCommand.Add.write(dir, node, line, output)
+                                            + "\n"
+                                    : line.text())
+                            + "Then name it among the storages of a device; see: holdfast device set --help\n"
+                            + "The MBR has changed: put a new copy of a node's mbr.json into the safe.\n");
+            return ExitCode.DONE;
+        }
+    }
+
+    /** Removes one. */
+    @Command(
+            name = "remove",
+            description = {
+                "Remove a storage node that no pool needs any more. It is revoked; nothing on its disk is deleted.",
+                "First leave it out of its device's --storages, and wait until the pool is steady."
+            },
+            footer = {"", "Example: holdfast node remove l4 --reason 'end of its lease'"})
+    static final class Remove extends ApiCommand {
+        @Parameters(index = "0", paramLabel = "NODE", description = "See: holdfast node list.")
+        private String node = "";
+
+        @Mixin private Confirmation confirmation = new Confirmation();
+
+        @Override
+        int run(ClusterClient cluster, Output output) {
+            StatusView.Member member = NodeCommand.named(cluster.read(api -> api.status()), node);
+            confirmation.require(
+                    cluster.context().name(), "Node " + node + " is refused from then on.", output);
+            Saved<?> saved =
+                    SiteCommand.change(
+                            cluster, new SiteApi.SiteChange(member.site(), List.of(), node));
+            Revoking.revoke(
+                    cluster,
+                    NodeEnrolment.subjects(node),
+                    "node removed: " + confirmation.reason());
+            output.saved(
+                    saved.with(new Changed(node, member.site(), List.of())),
+                    "Node "
+                            + node
+                            + " is removed, and its certificates are revoked. Stop it there:\n"
+                            + "  systemctl disable --now holdfast-server@"
+                            + node
+                            + "\n");
+            return ExitCode.DONE;
+        }
+    }
+}

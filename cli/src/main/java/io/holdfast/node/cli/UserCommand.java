@@ -1,0 +1,311 @@
+package io.holdfast.node.cli;
+
+import io.holdfast.node.api.AccountView;
+import io.holdfast.node.api.Saved;
+import io.holdfast.node.init.Account;
+import io.holdfast.node.init.ClusterInit;
+import io.holdfast.node.init.Pass;
+import io.holdfast.node.init.Seal;
+import io.holdfast.node.init.SignOn;
+import io.holdfast.standard.Rights;
+import io.holdfast.standard.TimeSpan;
+import io.holdfast.transport.auth.CertificateAuthority;
+import io.holdfast.transport.tls.CertifiedRights;
+import java.io.IOException;
+import java.nio.file.Path;
+import java.security.SecureRandom;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.function.Function;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
+import picocli.CommandLine.Command;
+import picocli.CommandLine.Mixin;
+import picocli.CommandLine.Option;
+import picocli.CommandLine.Parameters;
+
+/** Users: who may sign in to the console. */
+@Command(
+        name = "user",
+        description = "Users: who may sign in to the web console.",
+        subcommands = {
+            UserCommand.Add.class,
+            UserCommand.Change.class,
+            UserCommand.Listing.class,
+            UserCommand.Remove.class
+        },
+        footer = {"", "Example: holdfast user add ada --role dr-operator"})
+final class UserCommand {
+    /** The options that say what opens a new key. */
+    static final class Opening {
+        @Option(
+                names = "--password-file",
+                paramLabel = "FILE",
+                description =
+                        "First line: the password. Default: print a link at which the person chooses one.")
+        private @Nullable Path passwordFile;
+
+        @Option(
+                names = "--sso",
+                paramLabel = "WHO",
+                description =
+                        "No password: signs in as this person of the provider. See: holdfast sso set.")
+        private @Nullable String who;
+
+        @Mixin private Validity validity = new Validity();
+
+        /** Seals a new account, has it written, and says how its owner gets in. */
+        int give(
+                Accounts.Fresh fresh,
+                ClusterClient cluster,
+                Accounts accounts,
+                Function<Account, Saved<AccountView>> write,
+                Output output)
+                throws IOException {
+            SecureRandom random = new SecureRandom();
+            Account account = fresh.account();
+            boolean isOwner = account.isOwner();
+
+            String door = isOwner ? PortalCommand.address(cluster) : Pass.console(accounts.best());
+            Map<String, Object> result = new LinkedHashMap<>();
+            result.put("user", account.name());
+            result.put(isOwner ? "portal" : "console", door);
+            String text = "Sign in at " + door;
+            if (who != null) {
+                String person = who;
+                SignOn provider = provider(cluster, accounts, account.name(), person, isOwner);
+                if (provider.keyClaim().isEmpty()) {
+                    account =
+                            provider.lock(
+                                    account, person, fresh.wallet(), accounts.nodesKey(), random);
+                    text +=
+                            "\nThe nodes can open this account: whoever steals one can act as this user. See --key-claim in: holdfast sso set --help";
+                } else {
+                    Seal claimed = Seal.random(random);
+                    account = provider.lock(account, person, fresh.wallet(), claimed, random);
+                    result.put("claim", claimed.print());
+                    text +=
+                            " once the provider tells this as the person's claim "
+                                    + provider.keyClaim()
+                                    + ". It is shown only now:\n\n  "
+                                    + claimed.print()
+                                    + "\n\n";
+                }
+            } else if (passwordFile != null) {
+                String password = Accounts.secret(passwordFile);
+                Account.weakness(account.name(), password)
+                        .ifPresent(why -> {
+                            throw new Problem(
+                                    ExitCode.USAGE, why, "Choose another one; nothing was done.");
+                        });
+                account =
+                        account.underPassword(
+                                password, fresh.wallet(), Seal.random(random), random);
+            } else {
+                Pass pass = new Pass(account.id(), Seal.random(random));
+                account =
+                        account.underLink(
+                                pass, accounts.now().plus(validity.time()), fresh.wallet(), random);
+                result.put("link", pass.link(door));
+                text =
+                        "Give this link to that person alone, to choose a password. It works once, within "
+                                + TimeSpan.of(validity.time())
+                                + ":\n\n  "
+                                + pass.link(door)
+                                + "\n\n";
+            }
+            Saved<AccountView> saved = write.apply(account);
+            result.put("rights", saved.result().rights());
+            output.saved(saved.with(result), is(saved.result()) + " " + text);
+            return ExitCode.DONE;
+        }
+
+        private SignOn provider(
+                ClusterClient cluster,
+                Accounts accounts,
+                String name,
+                String person,
+                boolean isOwner) {
+            if (passwordFile != null || person.isBlank()) {
+                throw new Problem(
+                        ExitCode.USAGE,
+                        "--sso names a person, who then has no password here.",
+                        "For the day when the provider is down, add a second user.");
+            }
+            if (accounts.users().stream()
+                    .anyMatch(u ->
+                            !u.name().equals(name)
+                                    && person.equalsIgnoreCase(u.signOn())
+                                    && Rights.parse(u.rights()).isOwner() == isOwner)) {
+                throw new Problem(
+                        ExitCode.FAILED,
+                        "Another user signs in as " + person + ".",
+                        "See: holdfast user list --json");
+            }
+            return SignOn.of(SsoCommand.required(cluster, isOwner).info());
+        }
+    }
+
+    private static String is(AccountView user) {
+        return "User " + user.name() + " is " + Rights.parse(user.rights()).title() + ".";
+    }
+
+    /** Adds a user. */
+    @Command(
+            name = "add",
+            description = "Make a user, with a key and a role of their own. Needs the passphrase.",
+            footer = {"", "Example: holdfast user add ada --role restore-operator:group=web"})
+    static final class Add extends ApiCommand {
+        @Parameters(
+                index = "0",
+                paramLabel = "NAME",
+                description = "To sign in with; stands in the audit.")
+        private String name = "";
+
+        @Option(
+                names = "--role",
+                required = true,
+                paramLabel = "ROLE",
+                description = Accounts.ROLES)
+        private String role = "";
+
+        @Mixin private Opening opening = new Opening();
+        @Mixin private Members members = new Members();
+
+        @Override
+        int run(ClusterClient cluster, Output output) throws IOException {
+            Rights rights = Rights.parse(role);
+            OperatorCommand.noteEmptyScopes(cluster, rights, output);
+            Accounts accounts = new Accounts(cluster);
+            accounts.requireFree(name);
+            CertificateAuthority issuer =
+                    members.open(cluster.context().clusterDir()).giving(rights);
+            return opening.give(
+                    accounts.fresh(name, Optional.empty(), issuer, ClusterInit.MEMBER_VALIDITY),
+                    cluster,
+                    accounts,
+                    accounts::add,
+                    output);
+        }
+    }
+
+    /** Changes a user. */
+    @Command(
+            name = "set",
+            description =
+                    "Give a user another role, or a new way in when password or phone are lost. Needs the passphrase.",
+            footer = {"", "Example: holdfast user set ada --reset"})
+    static final class Change extends ApiCommand {
+        @Parameters(index = "0", paramLabel = "NAME", description = "See: holdfast user list.")
+        private String name = "";
+
+        @Option(names = "--role", paramLabel = "ROLE", description = Accounts.ROLES)
+        private @Nullable String role;
+
+        @Option(
+                names = "--reset",
+                description =
+                        "Make a new key: password, second factor and all sessions end. --password-file and --sso do that, too.")
+        private boolean reset;
+
+        @Mixin private Opening opening = new Opening();
+        @Mixin private Members members = new Members();
+
+        @Override
+        int run(ClusterClient cluster, Output output) throws IOException {
+            boolean anew = reset || opening.passwordFile != null || opening.who != null;
+            Optional<Rights> wanted = Optional.ofNullable(role).map(Rights::parse);
+            if (!anew && wanted.isEmpty()) {
+                throw new Problem(
+                        ExitCode.USAGE, "Nothing is to be changed.", "Give --role or --reset.");
+            }
+            Accounts accounts = new Accounts(cluster);
+            wanted.ifPresent(rights -> OperatorCommand.noteEmptyScopes(cluster, rights, output));
+            AccountView old =
+                    Accounts.named(
+                            accounts.called(name).stream()
+                                    .filter(a -> a.way() != AccountView.Way.TOKEN)
+                                    .toList(),
+                            "user",
+                            name);
+            CertificateAuthority opened = members.open(cluster.context().clusterDir());
+            CertificateAuthority issuer =
+                    opened.giving(
+                            wanted.orElseGet(
+                                    () -> CertifiedRights.orNone(Accounts.proved(old, opened))));
+            if (anew) {
+                return opening.give(
+                        accounts.fresh(name, Optional.of(old), issuer, ClusterInit.MEMBER_VALIDITY),
+                        cluster,
+                        accounts,
+                        next -> accounts.replace(old, next),
+                        output);
+            }
+            // A portal has seen an owner's password and sessions, which must never open more.
+            if (wanted.orElseThrow().isOwner()
+                    != CertifiedRights.orNone(Accounts.proved(old, opened)).isOwner()) {
+                throw new Problem(
+                        ExitCode.USAGE,
+                        "Who changes between portal and console needs a new password; nothing was done.",
+                        "Add --reset.");
+            }
+            Saved<AccountView> saved = accounts.replace(old, accounts.certifiedAnew(old, issuer));
+            output.saved(saved, is(saved.result()) + " That holds for open sessions, too.");
+            return ExitCode.DONE;
+        }
+    }
+
+    /** Lists users. */
+    @Command(
+            name = "list",
+            description = "List the users.",
+            footer = {"", "Example: holdfast user list --json"})
+    static final class Listing extends ApiCommand {
+        @Override
+        int run(ClusterClient cluster, Output output) {
+            List<AccountView> users = new Accounts(cluster).users();
+            output.result(users, Accounts.table("user", users));
+            return ExitCode.DONE;
+        }
+    }
+
+    /** Removes a user. */
+    @Command(
+            name = "remove",
+            description = "Remove a user: the key is revoked and all sessions end, at both sites.",
+            footer = {"", "Example: holdfast user remove ada --reason 'left the company'"})
+    static final class Remove extends ApiCommand {
+        @Parameters(index = "0", paramLabel = "NAME", description = "See: holdfast user list.")
+        private String name = "";
+
+        @Mixin private Confirmation confirmation = new Confirmation();
+
+        @Override
+        int run(ClusterClient cluster, Output output) {
+            Accounts accounts = new Accounts(cluster);
+            AccountView user = Accounts.named(accounts.users(), "user", name);
+            confirmation.require(
+                    cluster.context().name(),
+                    "User " + name + " will be signed out and removed.",
+                    output);
+            List<String> made =
+                    Stream.concat(accounts.users().stream(), accounts.tokens().stream())
+                            .filter(a -> a.by().equals(name) && !a.equals(user))
+                            .map(AccountView::name)
+                            .toList();
+            output.saved(
+                    accounts.remove(user, confirmation.reason()),
+                    "User "
+                            + name
+                            + " is removed."
+                            + (made.isEmpty()
+                                    ? ""
+                                    : " What that user made goes on: "
+                                            + String.join(", ", made)
+                                            + "."));
+            return ExitCode.DONE;
+        }
+    }
+}

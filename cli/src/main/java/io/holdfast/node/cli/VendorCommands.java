@@ -1,0 +1,298 @@
+package io.holdfast.node.cli;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
+
+import io.holdfast.agent.packages.Manifest;
+import io.holdfast.agent.packages.PackageFile;
+import io.holdfast.agent.packages.Trust;
+import io.holdfast.agent.packages.VendorKeys;
+import io.holdfast.common.DurableFile;
+import io.holdfast.node.api.Saved;
+import io.holdfast.standard.Json;
+import io.holdfast.standard.JsonView;
+import io.holdfast.standard.Resource;
+import io.holdfast.standard.TextFiles;
+import io.holdfast.transport.join.Token;
+import io.holdfast.transport.pki.Pem;
+import java.io.BufferedOutputStream;
+import java.io.IOException;
+import java.io.InputStream;
+import java.io.OutputStream;
+import java.nio.charset.StandardCharsets;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.security.KeyPair;
+import java.security.PrivateKey;
+import java.security.PublicKey;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.TreeMap;
+import java.util.concurrent.Callable;
+import org.jspecify.annotations.Nullable;
+import picocli.CommandLine.Command;
+import picocli.CommandLine.Mixin;
+import picocli.CommandLine.Model.CommandSpec;
+import picocli.CommandLine.Option;
+import picocli.CommandLine.Parameters;
+import picocli.CommandLine.Spec;
+
+/** The commands about vendors: two for an administrator, and two for a vendor, who needs no cluster. */
+final class VendorCommands {
+    private VendorCommands() {}
+
+    private static String vendor(String name) {
+        return Manifest.name(new JsonView(Json.of(name), "vendor " + name));
+    }
+
+    /** Those of a file's text. Who names the other file of {@code keygen} is told the right one. */
+    static List<PublicKey> publicKeys(Path file, String text) {
+        if (text.contains("PRIVATE KEY") && !text.contains("BEGIN PUBLIC KEY")) {
+            throw new Problem(
+                    ExitCode.USAGE,
+                    file + " is a private key, which stays with its vendor; nothing was changed.",
+                    "Name the public one: holdfast method trust "
+                            + (file.toString().endsWith(".key")
+                                    ? file.toString().replaceFirst("key$", "pem")
+                                    : "VENDOR.pem"));
+        }
+        return VendorKeys.ofPem(text);
+    }
+
+    /** Trusts a vendor. */
+    @Command(
+            name = "trust",
+            description = {
+                "Trust a vendor's key: packages that it has signed can be added, and agents take them.",
+                "The file's keys replace those that the vendor had. Agents remove what the others have signed."
+            },
+            footer = {"", "Example: holdfast method trust acme.pem"})
+    static final class Trusting extends ApiCommand {
+        private static final int MAX_BYTES = 4096;
+
+        @Parameters(
+                index = "0",
+                paramLabel = "VENDOR.pem",
+                description = "The vendor's public keys.")
+        private @Nullable Path file;
+
+        @Option(
+                names = "--name",
+                paramLabel = "VENDOR",
+                description = "As its packages have it. Default: the file's name, up to a dot.")
+        private @Nullable String name;
+
+        @Override
+        int run(ClusterClient cluster, Output output) throws IOException {
+            Path path = Objects.requireNonNull(file);
+            String vendor =
+                    vendor(
+                            name != null
+                                    ? name
+                                    : String.valueOf(path.getFileName()).replaceFirst("\\..*", ""));
+            List<PublicKey> keys;
+            try (InputStream in = Files.newInputStream(path)) {
+                keys = publicKeys(path, TextFiles.decode(in.readNBytes(MAX_BYTES)));
+            }
+            MethodRepository repository = new MethodRepository(cluster);
+            boolean drops = !keys.containsAll(repository.keys(vendor));
+            Saved<Trust> saved = repository.trust(vendor, keys);
+            output.saved(
+                    saved.with(MethodCommand.Vendor.of(saved.result(), null)),
+                    "Vendor "
+                            + vendor
+                            + " is "
+                            + saved.result().summary()
+                            + ".\n"
+                            + (drops
+                                    ? "! It had another key. Agents remove the packages of that one.\n"
+                                    : ""));
+            return ExitCode.DONE;
+        }
+    }
+
+    /** Ends the trust in a vendor. */
+    @Command(
+            name = "distrust",
+            description = "Trust a vendor no more. Agents remove its packages, and take none.",
+            footer = {"", "Example: holdfast method distrust acme"})
+    static final class Distrusting extends ApiCommand {
+        @Parameters(index = "0", paramLabel = "VENDOR", description = "Its name.")
+        private String name = "";
+
+        @Mixin private Confirmation confirmation = new Confirmation();
+
+        @Override
+        int run(ClusterClient cluster, Output output) {
+            MethodRepository repository = new MethodRepository(cluster);
+            if (repository.entry(Resource.Type.VENDOR, name).isEmpty()) {
+                throw new Problem(
+                        ExitCode.FAILED,
+                        "There is no vendor " + name + ".",
+                        "See: holdfast method list");
+            }
+            confirmation.require(
+                    cluster.context().name(),
+                    "Every agent will remove the packages of "
+                            + name
+                            + ", and backups that need them will fail.",
+                    output);
+            Saved<Trust> saved = repository.trust(name, List.of());
+            output.saved(
+                    saved.with(MethodCommand.Vendor.of(saved.result(), null)),
+                    "Vendor " + name + " is trusted no more.");
+            return ExitCode.DONE;
+        }
+    }
+
+    /** A command that asks no cluster. */
+    abstract static class Local implements Callable<Integer> {
+        @Option(names = "--json", description = "Print one JSON value on stdout.")
+        private boolean json;
+
+        @Spec private CommandSpec spec = CommandSpec.create();
+
+        int done(Map<String, String> result, String text) {
+            new Output(spec.commandLine().getOut(), spec.commandLine().getErr(), json)
+                    .result(new TreeMap<>(result), text);
+            return ExitCode.DONE;
+        }
+
+        static void requireNew(Path file) {
+            if (Files.exists(file)) {
+                throw new Problem(
+                        ExitCode.FAILED, file + " is there already.", "Move it away first.");
+            }
+        }
+    }
+
+    /** Makes a vendor's keys. */
+    @Command(
+            name = "keygen",
+            description =
+                    "For vendors: make VENDOR.key, which signs packages, and VENDOR.pem, which administrators trust.",
+            footer = {"", "Example: holdfast method keygen acme"})
+    static final class Keygen extends Local {
+        @Parameters(
+                index = "0",
+                paramLabel = "VENDOR",
+                description = "Small letters, digits and '-'.")
+        private String name = "";
+
+        @Option(names = "--dir", paramLabel = "DIR", description = "Where to write. Default: here.")
+        private Path dir = Path.of("");
+
+        @Override
+        public Integer call() throws IOException {
+            Path secret = dir.resolve(vendor(name) + ".key");
+            Path open = dir.resolve(name + ".pem");
+            requireNew(secret);
+            requireNew(open);
+            KeyPair pair = VendorKeys.generate();
+            Pem.writeKey(secret, pair.getPrivate());
+            DurableFile.write(open, VendorKeys.pem(pair.getPublic()).getBytes(UTF_8));
+            String fingerprint = VendorKeys.fingerprint(pair.getPublic());
+            return done(
+                    Map.of(
+                            "key",
+                            secret.toString(),
+                            "pem",
+                            open.toString(),
+                            "fingerprint",
+                            fingerprint),
+                    "Keep "
+                            + secret
+                            + " secret, and away from the cluster.\nPublish "
+                            + open
+                            + " and its fingerprint, "
+                            + fingerprint
+                            + ".");
+        }
+    }
+
+    /** Makes a package. */
+    @Command(
+            name = "sign",
+            description = "For vendors: make a signed package of a folder that has a method.json.",
+            footer = {"", "Example: holdfast method sign tar --key acme.key"})
+    static final class Sign extends Local {
+        @Parameters(
+                index = "0",
+                paramLabel = "DIR",
+                description = "All its files go into the package.")
+        private Path dir = Path.of("");
+
+        @Option(
+                names = "--key",
+                required = true,
+                paramLabel = "FILE",
+                description = "The vendor's private key.")
+        private Path key = Path.of("");
+
+        @Option(
+                names = "--out",
+                paramLabel = "FILE",
+                description = "Default: NAME-VERSION.zip, here.")
+        private @Nullable Path out;
+
+        @Override
+        public Integer call() throws IOException {
+            byte[] saved = Files.readAllBytes(dir.resolve(Manifest.FILE));
+            String text = TextFiles.decode(saved);
+            if (!text.lines()
+                    .toList()
+                    .equals(new String(saved, StandardCharsets.UTF_8).lines().toList())) {
+                // The file is signed as it is, and agents read it as UTF-8.
+                throw new Problem(
+                        ExitCode.USAGE,
+                        dir.resolve(Manifest.FILE) + " is not plain UTF-8.",
+                        "Save it as UTF-8 without a byte order mark.");
+            }
+            Manifest manifest = Manifest.parse(text);
+            Path file =
+                    out != null
+                            ? out
+                            : Path.of(manifest.name() + "-" + manifest.version() + ".zip");
+            requireNew(file);
+            if (file.toAbsolutePath().normalize().startsWith(dir.toAbsolutePath().normalize())) {
+                throw new Problem(
+                        ExitCode.USAGE,
+                        "The package would lie in its own folder.",
+                        "Name another place with --out.");
+            }
+            PrivateKey secret = Pem.readKey(key);
+            boolean whole = false;
+            try {
+                try (OutputStream bytes = new BufferedOutputStream(Files.newOutputStream(file))) {
+                    PackageFile.pack(dir, secret, bytes);
+                }
+                try (PackageFile made = PackageFile.open(file)) {
+                    made.verify();
+                }
+                whole = true;
+            } catch (PackageFile.Bad e) {
+                throw new Problem(
+                        ExitCode.USAGE,
+                        dir + " makes no package: " + e.getMessage() + ".",
+                        "Correct the folder.");
+            } finally {
+                if (!whole) {
+                    Files.deleteIfExists(file);
+                }
+            }
+            return done(
+                    Map.of("file", file.toString(), "sha256", Token.digest(file)),
+                    "Wrote "
+                            + file
+                            + ": "
+                            + manifest.title()
+                            + " of "
+                            + manifest.vendor()
+                            + ", "
+                            + Text.bytes(Files.size(file))
+                            + ". It may touch: "
+                            + manifest.reach()
+                            + ".");
+        }
+    }
+}

@@ -1,0 +1,57 @@
+package io.holdfast.node.cli;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+import static org.junit.jupiter.api.Assumptions.assumeTrue;
+
+import io.holdfast.chunk.bucket.KeySource;
+import io.holdfast.common.FileAccess;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.nio.file.attribute.PosixFilePermissions;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+
+class KeyFileRightsTest {
+    private static final int NOBODY = 65534;
+
+    @TempDir Path dir;
+
+    private Path key(String mode) throws IOException {
+        return Files.setPosixFilePermissions(
+                Files.writeString(dir.resolve("key"), ""), PosixFilePermissions.fromString(mode));
+    }
+
+    @Test
+    void aKeyThatAllCanReadIsWarnedOf() throws IOException {
+        assertThat(KeyFileRights.check(key("rw-------"), dir)).isEmpty();
+        assertThat(KeyFileRights.check(key("rw-r--r--"), dir).orElseThrow()).contains("chmod 600");
+    }
+
+    @Test
+    void aKeyOfRootAloneIsRefusedForANodeOfAnotherUser() throws IOException {
+        assumeTrue(FileAccess.isRoot(), "only root can give a file away");
+        Path key = key("rw-------");
+        Files.setAttribute(dir, "unix:uid", NOBODY);
+
+        assertThatThrownBy(() -> KeyFileRights.check(key, dir))
+                .hasMessageContaining("may not read");
+
+        Files.setAttribute(key, "unix:uid", NOBODY);
+        assertThat(KeyFileRights.check(key, dir)).isEmpty();
+
+        Files.setAttribute(dir, "unix:uid", 0);
+        Files.setPosixFilePermissions(dir, PosixFilePermissions.fromString("rwx------"));
+        assertThatThrownBy(() -> KeyFileRights.check(key, key))
+                .hasMessageContaining("may not enter " + dir);
+    }
+
+    @Test
+    void theCallersOwnKeyIsRefusedForANodeOfAnotherUser() {
+        assertThatThrownBy(() -> KeyFileRights.check(KeySource.PROFILE, "root", "holdfast"))
+                .hasMessageContainingAll("AWS profile", "as root", "as holdfast");
+        assertThat(KeyFileRights.check(KeySource.PROFILE, "root", "root")).isPresent();
+        assertThat(KeyFileRights.check(KeySource.INSTANCE, "root", "holdfast")).isEmpty();
+    }
+}

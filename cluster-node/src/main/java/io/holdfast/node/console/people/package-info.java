@@ -1,5 +1,0 @@
-/** Signing in, the own account, who has access, and the API for tokens. */
-@NullMarked
-package io.holdfast.node.console.people;
-
-import org.jspecify.annotations.NullMarked;

@@ -1,6 +1,0 @@
-@import io.holdfast.node.api.*
-@import io.holdfast.node.console.*
-@import io.holdfast.node.console.backups.*
-@param JobSearchApi.Row job
-@param String look = null
-<progress class="${look}" max="1" value="${job.part()}" aria-label="${JobWords.title(job)}"></progress>

@@ -1,6 +1,0 @@
-@param io.holdfast.node.api.StandingView.Side side
-@param String path
-@for(var node : side.nodes())
-  !{var address = io.holdfast.node.console.Sites.console(node.address(), path);}
-  <p class="space"><a href="${address}">${address}</a> <span class="soft">${node.id()}</span></p>
-@endfor

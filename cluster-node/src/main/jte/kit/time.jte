@@ -1,4 +1,0 @@
-@import io.holdfast.node.console.*
-@param Exchange visit
-@param io.holdfast.node.api.Moment at
-@if(at == null)<span class="soft">never</span>@else<time datetime="${at.iso()}" title="${Words.exact(at)}">${Words.when(at, visit.now())}</time>@endif

@@ -1,0 +1,5 @@
+/** The configuration and key files in an agent's folder. */
+@NullMarked
+package io.holdfast.agent.config;
+
+import org.jspecify.annotations.NullMarked;

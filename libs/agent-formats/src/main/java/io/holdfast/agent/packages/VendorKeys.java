@@ -1,0 +1,87 @@
+package io.holdfast.agent.packages;
+
+import io.holdfast.standard.FormatException;
+import io.holdfast.transport.join.Token;
+import io.holdfast.transport.pki.Der;
+import io.holdfast.transport.pki.Keys;
+import java.security.GeneralSecurityException;
+import java.security.KeyPair;
+import java.security.KeyPairGenerator;
+import java.security.PrivateKey;
+import java.security.PublicKey;
+import java.security.Signature;
+import java.util.Base64;
+import java.util.List;
+import java.util.regex.Pattern;
+
+/** The keys with which vendors sign packages. They are Ed25519, so no key of a cluster's certificates can be one. */
+public final class VendorKeys {
+    private static final String ALGORITHM = "Ed25519";
+    private static final Pattern BLOCK =
+            Pattern.compile("-----BEGIN PUBLIC KEY-----([^-]{1,2000})-----END PUBLIC KEY-----");
+
+    private VendorKeys() {}
+
+    /** A new pair. */
+    public static KeyPair generate() {
+        try {
+            return KeyPairGenerator.getInstance(ALGORITHM).generateKeyPair();
+        } catch (GeneralSecurityException e) {
+            throw new IllegalStateException("This JDK has no " + ALGORITHM, e);
+        }
+    }
+
+    /** The text of the file that a vendor publishes. */
+    public static String pem(PublicKey key) {
+        return "-----BEGIN PUBLIC KEY-----\n" + Keys.print(key) + "\n-----END PUBLIC KEY-----\n";
+    }
+
+    /** The keys in such a file; a vendor who changes keys has two. @throws FormatException when it has none */
+    public static List<PublicKey> ofPem(String text) {
+        List<PublicKey> keys =
+                BLOCK.matcher(text)
+                        .results()
+                        .map(block -> key(block.group(1).replaceAll("\\s", "")))
+                        .toList();
+        if (keys.isEmpty()) {
+            throw new FormatException("vendor's key", "(hidden)", 0, "a block BEGIN PUBLIC KEY");
+        }
+        return keys;
+    }
+
+    /** Reads base64 of X.509. @throws FormatException when it is no key of a vendor */
+    static PublicKey key(String base64) {
+        try {
+            return Der.publicKey(ALGORITHM, Base64.getDecoder().decode(base64));
+        } catch (GeneralSecurityException | RuntimeException e) {
+            throw new FormatException("vendor's key", "(hidden)", 0, "a public key of Ed25519");
+        }
+    }
+
+    /** What people compare: the SHA-256 of the key's line in its file. */
+    public static String fingerprint(PublicKey key) {
+        return Token.digest(Keys.print(key));
+    }
+
+    static byte[] sign(PrivateKey key, byte[] bytes) {
+        try {
+            Signature signature = Signature.getInstance(ALGORITHM);
+            signature.initSign(key);
+            signature.update(bytes);
+            return signature.sign();
+        } catch (GeneralSecurityException e) {
+            throw new FormatException("vendor's key", "(hidden)", 0, "a private key of Ed25519");
+        }
+    }
+
+    static boolean signs(PublicKey key, byte[] bytes, byte[] signed) {
+        try {
+            Signature signature = Signature.getInstance(ALGORITHM);
+            signature.initVerify(key);
+            signature.update(bytes);
+            return signature.verify(signed);
+        } catch (GeneralSecurityException e) {
+            return false;
+        }
+    }
+}

@@ -1,0 +1,616 @@
+package io.holdfast.chunk.folder;
+
+import io.holdfast.chunk.ChunkId;
+import io.holdfast.chunk.ChunkStore.Tailed;
+import io.holdfast.chunk.ChunkStore.Usage;
+import io.holdfast.chunk.ClientView;
+import io.holdfast.chunk.ClosureProof;
+import io.holdfast.chunk.EndedJobs;
+import io.holdfast.chunk.Frame;
+import io.holdfast.chunk.FrameKind;
+import io.holdfast.chunk.LogPosition;
+import io.holdfast.chunk.MendedFrames;
+import io.holdfast.chunk.Mender;
+import io.holdfast.chunk.PieceHeader;
+import io.holdfast.chunk.Pooling;
+import io.holdfast.chunk.StoreException;
+import io.holdfast.chunk.bucket.Bucket;
+import io.holdfast.chunk.folder.PackHome.Stretch;
+import io.holdfast.chunk.gc.CollectedStore;
+import io.holdfast.chunk.gc.GcEffect;
+import io.holdfast.chunk.gc.GcEvent;
+import io.holdfast.chunk.gc.GcPlan;
+import io.holdfast.chunk.gc.GcState;
+import java.io.IOException;
+import java.nio.file.FileStore;
+import java.nio.file.Files;
+import java.nio.file.LinkOption;
+import java.nio.file.NoSuchFileException;
+import java.nio.file.Path;
+import java.time.InstantSource;
+import java.util.ArrayList;
+import java.util.BitSet;
+import java.util.List;
+import java.util.Objects;
+import java.util.Optional;
+import java.util.Set;
+import java.util.UUID;
+import java.util.function.Consumer;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The chunk store in a folder: one append log of frames, kept in the packs of a {@link PackHome}.
+ *
+ * <pre>
+ * STORE                     which incarnation this is ({@link StoreFile})
+ * LOCK                      held while a process has the store open
+ * packs/0000000001.pack     header, then frames ({@link PackFormat})
+ * packs/0000000001.idx      what is in it ({@link PackIndexFile}); written when the pack is sealed
+ * index/A-B.run             where each id stands ({@link RunFile}); made from those, and may be deleted
+ * BUCKET                    where sealed packs go, if not on the disk ({@link BucketStore})
+ * </pre>
+ *
+ * <p><b>Appending</b> is the work of {@link PackWriter}. Readers, {@link #missing}, {@link #tail} and
+ * acknowledgements see a frame only after a {@link #sync}. A full disk throws {@link
+ * StoreException.Full}, and the store works on when there is space. After any other failed write the
+ * store refuses to write, with {@link StoreException.Failed}, until it is opened again; reads go on.
+ *
+ * <p><b>Opening</b> reads the indexes that no run has, and scans packs that have none: the last one, and those of a
+ * crash. What was appended after the last sync and is whole is kept and fsynced; a torn tail is cut
+ * off; damage before whole frames is kept, named ({@link #findings}) and counts as missing. Frames stand
+ * in the order in which they came, so a NODE may stand before its children, or without them.
+ *
+ * <p><b>Damage</b> found by {@link #read} makes a frame count as missing, so that sending it again,
+ * from an agent or the other site, repairs the store: the log then holds the id twice, and the later
+ * one counts.
+ *
+ * <p><b>Sweeping.</b> {@link #missing}, {@link #append} and {@link #commitPiece} pin what they find for
+ * their session and resurrect it if it is a fossil, under the collector's monitor, as a sweep deletes.
+ * A removed frame leaves its pack's index, and its bytes may become a hole of the file; no other
+ * frame moves, so positions keep their meaning and readers are not disturbed. Which operations may run beside each other: all; the table is in {@code FORMAT.md}.
+ */
+public final class FolderChunkStore implements CollectedStore {
+
+    /**
+     * How a store is kept; may change between two openings.
+     *
+     * @param packBytes a pack that would grow beyond it is sealed and a new one begun; a larger frame
+     *     gets a pack of its own. 4 KiB to 1 GiB
+     * @param collection how patient its collector is
+     */
+    public record Options(int packBytes, GcState.Config collection) {
+        /** Packs of 256 MiB. */
+        public static final Options DEFAULT = new Options(256 << 20);
+
+        /** The usual patience. */
+        public Options(int packBytes) {
+            this(packBytes, GcState.Config.DEFAULT);
+        }
+
+        /** So many frames are worth a run of the index: 131,072 with the usual packs. */
+        int runFrames() {
+            return Math.max(16, packBytes >> 11);
+        }
+
+        /** Checks the range. */
+        public Options {
+            if (packBytes < 4096 || packBytes > 1 << 30) {
+                throw new IllegalArgumentException(
+                        "packBytes " + packBytes + "; expected 4096 to 1073741824");
+            }
+        }
+    }
+
+    /** How the names begin of the files in a store's folder in which its node keeps the cluster's record. */
+    public static final String RECORD = "RECORD";
+
+    private final PackHome home;
+    private final UUID incarnation;
+    private final List<Finding> findings;
+    private final ChunkIndex index;
+    private final FileStore fileStore;
+    private final ClosureProof proof = new ClosureProof();
+    private final FolderCollector collector;
+    private final FrameReader reader;
+    private final PackWriter writer;
+    private final Optional<BucketMover> mover;
+
+    private final News news = new News();
+
+    private volatile @Nullable Mender mender;
+    private volatile Pooling pooling = Pooling.NONE;
+
+    /**
+     * Opens the store in {@code folder}, or makes one when the folder is absent or empty.
+     *
+     * @throws StoreException.Corrupt when it is no store of a version known here, or holds packs of
+     *     another store
+     * @throws StoreException.Failed when another process has it open
+     */
+    public static FolderChunkStore open(Path folder, Options options) throws IOException {
+        return open(folder, options, Disk.REAL);
+    }
+
+    static FolderChunkStore open(Path folder, Options options, Disk disk) throws IOException {
+        return open(folder, options, disk, Bucket.Opener.INSTALLED, InstantSource.system());
+    }
+
+    static FolderChunkStore open(
+            Path folder, Options options, Disk disk, Bucket.Opener buckets, InstantSource clock)
+            throws IOException {
+        FormatOneStore.refuse(folder);
+        FolderPackHome files = new FolderPackHome(folder, disk);
+        files.create();
+        StoreLock storeLock = StoreLock.take(folder);
+        try {
+            Files.deleteIfExists(folder.resolve(StoreFile.NAME + Disk.TEMPORARY));
+            files.removeTemporary();
+            removeManifestCopies(folder.resolve("nodes"));
+            PackHome home = BucketStore.home(folder, disk, buckets, clock);
+            return new FolderChunkStore(folder, home, options, disk, storeLock);
+        } catch (IOException | RuntimeException e) {
+            storeLock.close();
+            throw e;
+        }
+    }
+
+    /** Release 0.2 kept a second copy of every manifest in this folder. Any other file in it stays. */
+    private static void removeManifestCopies(Path nodes) {
+        try {
+            for (int pack : PackFormat.sequences(nodes, ".nodes")) {
+                Files.deleteIfExists(nodes.resolve(PackFormat.name(pack, ".nodes")));
+            }
+            if (Files.isDirectory(nodes, LinkOption.NOFOLLOW_LINKS)) {
+                Files.delete(nodes);
+            }
+        } catch (IOException e) {
+            // Nothing reads what is left, and "gc --dry-run" lists it as not of the store.
+        }
+    }
+
+    /**
+     * Which store a folder holds, read without opening it; empty when {@link #open} would make a new one.
+     *
+     * @throws StoreException.Corrupt as {@link #open}
+     */
+    public static Optional<UUID> findIncarnation(Path folder) throws IOException {
+        Optional<UUID> named = StoreFile.read(folder);
+        if (named.isPresent()) {
+            return named;
+        }
+        try (PackHome home = BucketStore.home(folder)) {
+            return FolderLoader.look(folder, home).incarnation();
+        }
+    }
+
+    /**
+     * The frames in a store's folder, read from the pack indexes without opening the store: for
+     * comparing stores whose processes are gone, or are running. Nothing is changed. A running
+     * store's frames that are not yet durable may be listed.
+     */
+    public static List<Tailed> readInventory(Path folder) throws IOException {
+        List<Tailed> inventory = new ArrayList<>();
+        try (PackHome home = BucketStore.home(folder)) {
+            FolderLoader.look(folder, home)
+                    .load(
+                            List.of(),
+                            pack -> {
+                                for (PackIndexFile.Entry entry : pack.entries()) {
+                                    inventory.add(
+                                            tailed(
+                                                    new ChunkIndex.Located(
+                                                            0,
+                                                            entry.id(),
+                                                            entry.kind(),
+                                                            pack.sequence(),
+                                                            entry.offset(),
+                                                            entry.frameBytes(),
+                                                            entry.damaged()),
+                                                    home));
+                                }
+                            });
+        }
+        return inventory;
+    }
+
+    /**
+     * Returns when nobody has the store in a folder open.
+     *
+     * @throws IOException when somebody has, or this user may not write there
+     */
+    public static void requireUnused(Path folder) throws IOException {
+        StoreLock.take(folder).close();
+    }
+
+    private FolderChunkStore(
+            Path folder, PackHome home, Options options, Disk disk, StoreLock storeLock)
+            throws IOException {
+        this.home = home;
+        this.fileStore = Files.getFileStore(folder);
+        FolderLoader found = FolderLoader.look(folder, home);
+        this.incarnation = found.incarnation().orElseGet(UUID::randomUUID);
+        RunFolder runs = new RunFolder(folder, incarnation, disk, news);
+        this.index = new ChunkIndex(runs, home, options.runFrames());
+        this.reader = new FrameReader(folder, index, home, proof);
+        this.collector =
+                new FolderCollector(index, proof, this::read, folder, home, options.collection());
+        if (!found.hasStoreFile()) {
+            StoreFile.write(disk, folder, incarnation);
+        }
+        this.writer =
+                new PackWriter(
+                        folder,
+                        home,
+                        incarnation,
+                        home instanceof BucketPackHome
+                                ? Math.min(options.packBytes(), BucketStore.PACK_BYTES)
+                                : options.packBytes(),
+                        index,
+                        collector,
+                        storeLock);
+        this.mover =
+                home instanceof BucketPackHome sent
+                        ? Optional.of(
+                                new BucketMover(
+                                        folder,
+                                        disk,
+                                        sent,
+                                        writer,
+                                        new PieceLocks(index, this::read, home)))
+                        : Optional.empty();
+        try {
+            writer.recover(found);
+        } catch (IOException | RuntimeException e) {
+            index.close();
+            throw e;
+        }
+        this.findings = found.findings();
+    }
+
+    /**
+     * Says who is told, from any thread, when a run of the index is made again or cannot be written. That loses nothing,
+     * but speaks of the disk. What has happened since opening is told at once.
+     */
+    public void tellOfIndex(Consumer<String> listener) {
+        news.listen(listener);
+    }
+
+    /** Waits until the index has written the runs that are due. */
+    void awaitUpkeep() throws InterruptedException {
+        index.awaitUpkeep();
+    }
+
+    /** Who sends the sealed packs to the store's bucket, once it is started; empty for a store on disk. */
+    public Optional<BucketMover> bucket() {
+        return mover;
+    }
+
+    /** What opening found and dealt with, oldest pack first; empty after a clean close. */
+    public List<Finding> findings() {
+        return findings;
+    }
+
+    @Override
+    public UUID incarnation() {
+        return incarnation;
+    }
+
+    @Override
+    public BitSet missing(UUID session, List<ChunkId> ids) {
+        BitSet missing = new BitSet(ids.size());
+        for (int i = 0; i < ids.size(); i++) {
+            int number = index.held(ids.get(i));
+            missing.set(i, number < 0 || !collector.pin(session, number));
+        }
+        return missing;
+    }
+
+    @Override
+    public boolean append(UUID session, byte[] frame, int offset, int length) throws IOException {
+        FrameKind kind = requireNoPiece(frame, offset, length);
+        return writer.append(session, kind, frame, offset, length).isNew();
+    }
+
+    private static FrameKind requireNoPiece(byte[] frame, int offset, int length)
+            throws StoreException.Corrupt {
+        FrameKind kind = Frame.parse(frame, offset, length).kind();
+        if (kind == FrameKind.PIECE) {
+            throw new IllegalArgumentException("A PIECE enters by commitPiece, not by append");
+        }
+        return kind;
+    }
+
+    @Override
+    public LogPosition sync() throws IOException {
+        return writer.sync();
+    }
+
+    @Override
+    public void checkPacks() throws IOException {
+        writer.checkOpenPacks();
+        home.refresh();
+        int end = index.durable();
+        for (int first = 0; first < end; ) {
+            int pack = index.pack(first);
+            int next = Math.min(end, index.firstAfter(new LogPosition(pack, Long.MAX_VALUE)));
+            for (int n = index.firstAfter(new LogPosition(pack, bytesLeft(pack))); n < next; n++) {
+                if (index.markDamaged(n)) {
+                    proof.forget();
+                }
+            }
+            first = next;
+        }
+    }
+
+    private long bytesLeft(int pack) throws IOException {
+        try {
+            return home.bytes(pack);
+        } catch (NoSuchFileException e) {
+            return 0;
+        }
+    }
+
+    @Override
+    public Optional<String> failure() {
+        return writer.failure();
+    }
+
+    @Override
+    public List<ChunkId> commitPiece(UUID session, byte[] pieceFrame) throws IOException {
+        PieceHeader piece = PieceHeader.parse(pieceFrame);
+        sync();
+        List<ChunkId> missing = proof.missing(piece.root(), new View(session));
+        if (missing.isEmpty()) {
+            new View(session).appendPiece(pieceFrame);
+        }
+        return missing;
+    }
+
+    @Override
+    public ClientView.Frames frames(UUID session) {
+        return new View(session);
+    }
+
+    @Override
+    public ClientView.Frames mendedFrames(UUID session, Mender.Budget budget) {
+        Mender with = mender;
+        ClientView.Frames view = frames(session);
+        return with == null ? view : new MendedFrames(view, with, budget);
+    }
+
+    /** Says who puts back what {@link #mendedFrames} find damaged. */
+    public void mendWith(Mender other) {
+        mender = other;
+    }
+
+    @Override
+    public void begin(UUID session) {
+        collector.begin(session);
+    }
+
+    @Override
+    public void release(UUID session) {
+        collector.release(session);
+    }
+
+    @Override
+    public List<GcEffect> mark(GcEvent.Order order, Set<ChunkId> expired, EndedJobs ended)
+            throws IOException {
+        Pooling.Marking marking = pooling.beforeMark(expired, ended);
+        return marking instanceof Pooling.Later later
+                ? List.of(new GcEffect.Wait(later.reasons()))
+                : collector.mark(order, expired, ended, marking);
+    }
+
+    /** Says who knows whether this store is a member of a pool. */
+    public void poolWith(Pooling pool) {
+        pooling = pool;
+    }
+
+    @Override
+    public Pooling pooling() {
+        return pooling;
+    }
+
+    /** Seals the tail first, and works on later packs before earlier ones. */
+    @Override
+    public List<GcEffect> sweep(GcEvent.Order order, GcEvent.Standing standing) throws IOException {
+        if (collector.ready(order, standing)) {
+            writer.seal();
+        }
+        return collector.sweep(order, standing);
+    }
+
+    @Override
+    public long damagedFrames() {
+        return index.unrepaired();
+    }
+
+    @Override
+    public long damageFound() {
+        return index.damaged().cardinality();
+    }
+
+    @Override
+    public Collected collected() {
+        return collector.collected();
+    }
+
+    @Override
+    public GcPlan explain(GcEvent.Order order, GcEvent.Standing standing, GcPlan.Fates fates)
+            throws IOException {
+        return collector.explain(order, standing, fates);
+    }
+
+    @Override
+    public byte[] read(ChunkId id) throws IOException {
+        return reader.read(id);
+    }
+
+    @Override
+    public boolean holds(ChunkId id) {
+        return index.held(id) >= 0;
+    }
+
+    @Override
+    public boolean holdsPiece(ChunkId id) {
+        int number = index.held(id);
+        return number >= 0 && index.kind(number) == FrameKind.PIECE;
+    }
+
+    @Override
+    public LogPosition durableEnd() {
+        return writer.durableEnd();
+    }
+
+    @Override
+    public List<Tailed> tail(LogPosition from, int maxFrames) {
+        List<Tailed> tail = new ArrayList<>();
+        int end = index.durable();
+        for (int i = index.firstAfter(from); i < end && tail.size() < maxFrames; i++) {
+            ChunkIndex.Located at = index.gone(i) ? null : index.present(i);
+            if (at != null) {
+                tail.add(tailed(at, home));
+            }
+        }
+        return tail;
+    }
+
+    @Override
+    public Stretch stretch(LogPosition from, LogPosition to) {
+        return index.stretch(from, to);
+    }
+
+    private static Tailed tailed(ChunkIndex.Located at, PackHome home) {
+        return new Tailed(
+                at.id(),
+                at.kind(),
+                at.frameBytes(),
+                at.after(),
+                at.damaged()
+                        ? Optional.of(
+                                "damaged in "
+                                        + home.packName(at.pack())
+                                        + " at offset "
+                                        + at.offset())
+                        : Optional.empty());
+    }
+
+    @Override
+    public List<Tailed> pieces() {
+        return index.pieces().stream()
+                .mapToObj(index::present)
+                .filter(Objects::nonNull)
+                .map(at -> tailed(at, home))
+                .toList();
+    }
+
+    @Override
+    public List<Tailed> pieces(LogPosition from, int most) {
+        int first = index.firstAfter(from);
+        int end = index.durable();
+        if (first >= end) {
+            return List.of();
+        }
+        return index.pieces().stream()
+                .filter(n -> n >= first && n < end)
+                .mapToObj(index::present)
+                .filter(Objects::nonNull)
+                .limit(most)
+                .map(at -> tailed(at, home))
+                .toList();
+    }
+
+    @Override
+    public Usage usage() {
+        long free;
+        long disk = 0;
+        try {
+            free = fileStore.getUsableSpace();
+            disk = fileStore.getTotalSpace();
+        } catch (IOException e) {
+            free = 0; // a disk that cannot say has none to offer
+        }
+        return writer.usage(free, disk);
+    }
+
+    /**
+     * Syncs, and lets go of the folder. The tail pack stays open for the next opening to append to.
+     * What was not synced before a failure is not waited for.
+     */
+    @Override
+    public void close() throws IOException {
+        mover.ifPresent(BucketMover::close);
+        writer.close();
+    }
+
+    /** Lets go of all files as they are, without a sync: what the end of a process does. */
+    void abandon() throws IOException {
+        mover.ifPresent(BucketMover::close);
+        writer.abandon();
+    }
+
+    /** The durable, undamaged frames. One that was put back has the number that it had before. */
+    private final class View implements ClientView.Frames {
+        private final UUID session;
+
+        View(UUID session) {
+            this.session = session;
+        }
+
+        @Override
+        public int append(byte[] frame, int offset, int length) throws IOException {
+            FrameKind kind = requireNoPiece(frame, offset, length);
+            return index.first(writer.append(session, kind, frame, offset, length).number());
+        }
+
+        @Override
+        public void appendPiece(byte[] frame) throws IOException {
+            writer.append(session, FrameKind.PIECE, frame, 0, frame.length);
+            sync();
+        }
+
+        @Override
+        public byte[] read(ChunkId id) throws IOException {
+            return FolderChunkStore.this.read(id);
+        }
+
+        @Override
+        public long generation() {
+            return proof.generation();
+        }
+
+        @Override
+        public long pinBytes() {
+            return collector.pinBytes(session);
+        }
+
+        @Override
+        public int find(ChunkId id) {
+            int number = index.held(id);
+            return number < 0 ? -1 : index.first(number);
+        }
+
+        @Override
+        public int place(ChunkId id) {
+            int number = index.place(id);
+            return number < 0 ? -1 : index.first(number);
+        }
+
+        @Override
+        public int number(ChunkId id) {
+            int number = index.held(id);
+            return number >= 0 && collector.pin(session, number) ? index.first(number) : -1;
+        }
+
+        @Override
+        public ChunkId id(int number) {
+            return index.get(number).id();
+        }
+
+        @Override
+        public FrameKind kind(int number) {
+            return index.kind(number);
+        }
+    }
+}

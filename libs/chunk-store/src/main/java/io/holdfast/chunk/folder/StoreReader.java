@@ -1,0 +1,191 @@
+package io.holdfast.chunk.folder;
+
+import io.holdfast.chunk.ChunkId;
+import io.holdfast.chunk.ClosureProof;
+import io.holdfast.chunk.Frame;
+import io.holdfast.chunk.FrameKind;
+import io.holdfast.chunk.FrameSet;
+import io.holdfast.chunk.ManifestReader;
+import io.holdfast.chunk.Opener;
+import io.holdfast.chunk.Reference;
+import io.holdfast.chunk.StoreException;
+import java.io.Closeable;
+import java.io.IOException;
+import java.nio.file.Path;
+import java.util.ArrayDeque;
+import java.util.Deque;
+import java.util.List;
+import java.util.SortedMap;
+import java.util.TreeMap;
+import java.util.function.IntConsumer;
+
+/**
+ * The frames in a store's folder, read without opening the store: it takes no lock and changes nothing, so the
+ * store may be running, or mounted read-only. It sees what was there when it began; what a sweep removes
+ * later reads as damaged. It reads the store's runs; a frame that none has takes 55 bytes of heap.
+ * For one thread.
+ */
+public final class StoreReader implements Closeable {
+    /** A pack more than this fills the room of a table in the heap, and does not double it. */
+    private static final int TABLE_FRAMES = (1 << 20) - PackFormat.MAX_FRAMES;
+
+    /** So many are read in the order of the log, and not in that of a manifest: in a bucket, each jump is a request. */
+    private static final int CHUNKS_A_PASS = 500_000;
+
+    private final Path folder;
+    private final PackHome home;
+    private final ChunkIndex index;
+    private final ClosureProof proof = new ClosureProof();
+    private final List<Finding> findings;
+
+    /**
+     * Reads the indexes of the packs that no run has, and the packs that have none.
+     *
+     * @throws IOException when the folder is no store
+     */
+    public StoreReader(Path folder) throws IOException {
+        this.folder = folder;
+        this.home = BucketStore.home(folder);
+        FolderLoader found = FolderLoader.look(folder, home);
+        if (found.incarnation().isEmpty()) {
+            throw new IOException(
+                    "There is no chunk store at "
+                            + folder
+                            + ". Mount its disk, and name the folder that has the file STORE.");
+        }
+        RunFolder runs = new RunFolder(folder, found.incarnation().get(), null, _ -> {});
+        this.index = new ChunkIndex(runs, home, TABLE_FRAMES);
+        try {
+            index.load(found, _ -> {});
+        } catch (IOException | RuntimeException e) {
+            index.close();
+            throw e;
+        }
+        index.publish(index.size());
+        this.findings = found.findings();
+    }
+
+    /** Packs that are gone or damaged, in words: which pieces they held, nobody can tell. */
+    public List<String> damage() {
+        return findings.stream()
+                .filter(f -> f.kind() == Finding.Kind.DAMAGE || f.kind() == Finding.Kind.PACK_LOST)
+                .map(Finding::message)
+                .toList();
+    }
+
+    /** The ids of all PIECE frames, each once, oldest first. */
+    public List<ChunkId> pieces() {
+        return index.pieces().stream().mapToObj(n -> index.get(n).id()).distinct().toList();
+    }
+
+    /**
+     * A frame by its id, which is checked.
+     *
+     * @throws StoreException.Missing when it is not here
+     * @throws StoreException.Corrupt when its bytes have another id
+     */
+    public byte[] read(ChunkId id) throws IOException {
+        ChunkIndex.Located at = index.locate(id);
+        if (at == null) {
+            throw new StoreException.Missing("Chunk " + id + " is not in store " + folder);
+        }
+        byte[] frame = new byte[at.frameBytes()];
+        home.read(at, new byte[PackFormat.RECORD_BYTES], frame);
+        if (!Frame.id(frame).equals(id)) {
+            throw new StoreException.Corrupt(
+                    "Chunk " + id + " in " + home.packName(at.pack()) + " is damaged");
+        }
+        return frame;
+    }
+
+    /**
+     * Whether all below the root of a piece is here. Reads the nodes of its manifest that no piece before had,
+     * and none of its data.
+     *
+     * @param beforeNode may throw, to end the proof
+     */
+    public boolean isWhole(ChunkId root, Runnable beforeNode) throws IOException {
+        try {
+            return proof.missing(root, new Indexed(beforeNode)).isEmpty();
+        } catch (StoreException.Corrupt e) {
+            return false;
+        }
+    }
+
+    /**
+     * Opens every frame below the root of a piece, each once: a small manifest may repeat a folder or a chunk almost
+     * without end. Keeps one node in memory, and a reference to each that waits.
+     *
+     * @param opened told the plain bytes of each chunk of a file
+     * @throws IOException at the first frame that is missing, damaged or malformed
+     */
+    public void openAll(Reference root, IntConsumer opened) throws IOException {
+        try (Opener opener = new Opener()) {
+            ManifestReader manifest =
+                    new ManifestReader(node -> opener.open(node, read(node.id())));
+            var _ = manifest.root(root);
+            FrameSet seen = new FrameSet();
+            Deque<Reference> nodes = new ArrayDeque<>(List.of(root));
+            SortedMap<Integer, Reference> chunks = new TreeMap<>();
+            while (!nodes.isEmpty()) {
+                for (Reference child : manifest.children(nodes.pop())) {
+                    int number = index.held(child.id());
+                    if (number < 0) {
+                        throw new StoreException.Missing(
+                                "Chunk " + child.id() + " is not whole in store " + folder);
+                    }
+                    if (!seen.add(number)) {
+                        continue;
+                    }
+                    if (index.kind(number) == FrameKind.NODE) {
+                        nodes.push(child);
+                    } else {
+                        chunks.put(number, child);
+                    }
+                }
+                if (nodes.isEmpty() || chunks.size() >= CHUNKS_A_PASS) {
+                    for (Reference chunk : chunks.values()) {
+                        opened.accept(opener.data(chunk, read(chunk.id())).length);
+                    }
+                    chunks.clear();
+                }
+            }
+        }
+    }
+
+    @Override
+    public void close() throws IOException {
+        index.close();
+        home.close();
+    }
+
+    private final class Indexed implements ClosureProof.Held {
+        private final Runnable beforeNode;
+
+        Indexed(Runnable beforeNode) {
+            this.beforeNode = beforeNode;
+        }
+
+        @Override
+        public int number(ChunkId id) {
+            return index.held(id);
+        }
+
+        @Override
+        public ChunkId id(int number) {
+            return index.get(number).id();
+        }
+
+        @Override
+        public FrameKind kind(int number) {
+            return index.kind(number);
+        }
+
+        @Override
+        public List<ChunkId> children(ChunkId node) throws IOException {
+            beforeNode.run();
+            byte[] frame = read(node);
+            return Frame.parse(frame, 0, frame.length).children();
+        }
+    }
+}

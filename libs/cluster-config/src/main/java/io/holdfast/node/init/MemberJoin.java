@@ -1,0 +1,173 @@
+package io.holdfast.node.init;
+
+import io.holdfast.common.DurableFile;
+import io.holdfast.common.config.ConfigException;
+import io.holdfast.node.config.NodeConfig;
+import io.holdfast.standard.Endpoint;
+import io.holdfast.standard.Json;
+import io.holdfast.standard.JsonView;
+import io.holdfast.standard.MbrFormat;
+import io.holdfast.transport.auth.CertificateAuthority;
+import io.holdfast.transport.join.Newcomer;
+import io.holdfast.transport.pki.Credentials;
+import io.holdfast.transport.pki.Keys;
+import io.holdfast.transport.pki.Pem;
+import io.holdfast.transport.tls.PeerIdentity;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.security.KeyPair;
+import java.security.SecureRandom;
+import java.time.InstantSource;
+import java.util.Comparator;
+import java.util.List;
+import java.util.Optional;
+import java.util.stream.Stream;
+
+/**
+ * Makes the folder of a node or an operator of what an invitation gives. Its parcel holds a deputy of the issuer of
+ * members, with which the newcomer certifies keys of his own making; the deputy's key is never written.
+ */
+public final class MemberJoin {
+    private final JsonView parcel;
+    private final JsonView answer;
+    private final CertificateAuthority deputy;
+    private final Keepsakes keepsakes;
+
+    /** Of an invitation that was taken. */
+    public MemberJoin(Newcomer.Welcome welcome, InstantSource clock, SecureRandom random) {
+        this.parcel = welcome.parcel();
+        this.answer = welcome.answer();
+        this.deputy =
+                CertificateAuthority.of(
+                        new Credentials(
+                                welcome.root(),
+                                Pem.certificates(parcel.string("deputy")),
+                                Keys.privateKey(parcel.string("deputyKey"))),
+                        clock,
+                        random);
+        this.keepsakes = new Keepsakes(parcel.get("files").strings());
+    }
+
+    private static Json.Builder parcel(
+            String id, CertificateAuthority deputy, Keepsakes keepsakes) {
+        return Json.object()
+                .put("id", id)
+                .put("deputy", Pem.text(deputy.chain()))
+                .put("deputyKey", Keys.print(deputy.credentials().key()))
+                .put("files", Json.strings(keepsakes.files()));
+    }
+
+    /**
+     * What is sealed for a node.
+     *
+     * @param media the device that its storage owns, with that storage's port
+     * @param first whether it has never run, and so has promised nothing
+     */
+    public static Json.Builder forNode(
+            String id,
+            CertificateAuthority deputy,
+            Keepsakes keepsakes,
+            Endpoint media,
+            boolean first) {
+        return parcel(id, deputy, keepsakes).put("media", media.toString()).put("first", first);
+    }
+
+    /** What is sealed for an operator, by the one whose context this is. */
+    public static Json.Builder forOperator(
+            String id, CertificateAuthority deputy, Keepsakes keepsakes, OperatorContext of) {
+        return parcel(id, deputy, keepsakes.neededBy(deputy.chain().getFirst()))
+                .put(
+                        "context",
+                        OperatorContext.print(
+                                of.cluster(), of.name(), id, "identity", ".", of.nodes()));
+    }
+
+    /** The name of the node or operator. */
+    public String id() {
+        return parcel.string("id");
+    }
+
+    /** Writes an operator's folder. @return the context's file */
+    public Path operator(Path home) throws IOException {
+        OperatorContext given =
+                OperatorContext.parse(parcel.string("context"), home.resolve("context.json"));
+        return OperatorFolder.fill(
+                home,
+                given.name(),
+                given.nodes(),
+                id(),
+                deputy.enrol(
+                        PeerIdentity.OPERATOR,
+                        id(),
+                        deputy.chain().getFirst().getNotBefore().toInstant(),
+                        ClusterInit.MEMBER_VALIDITY,
+                        List.of()),
+                keepsakes);
+    }
+
+    /**
+     * Writes a node's folder. One that is there gets new keys, and keeps the rest. A node that has run before and has no
+     * folder gets no role: it has lost its promise, and must be readmitted.
+     *
+     * @param cluster the folder above {@code nodes}
+     * @return its {@code node.yml}
+     */
+    public Path node(Path cluster) throws IOException, ConfigException {
+        Path home = ClusterFiles.node(cluster, id());
+        Path file = home.resolve("node.yml");
+        NodeEnrolment enrolment = NodeEnrolment.byDeputy(deputy);
+        if (Files.exists(file)) {
+            NodeConfig there = NodeConfig.load(file);
+            boolean same =
+                    there.node().equals(id())
+                            && Pem.readCertificates(there.identity().resolve("ca.pem"))
+                                    .contains(deputy.root());
+            if (!same || (parcel.bool("first") && Files.exists(there.data().resolve("raft")))) {
+                throw new IOException(
+                        "Folder "
+                                + home
+                                + " is that of another node, or of an earlier one of this name. Move it away, and run the same line here again");
+            }
+            var _ = enrolment.again(file);
+        } else {
+            create(home, enrolment);
+        }
+        keepsakes.save(home);
+        return file;
+    }
+
+    /** As a draft first, and {@code node.yml} last: a folder with one is whole. Disks may be mounted in it already. */
+    private void create(Path home, NodeEnrolment enrolment) throws IOException {
+        Path draft = home.resolve(".joining");
+        ClusterFiles.delete(draft);
+        Endpoint media = Endpoint.parse(parcel.string("media"));
+        KeyPair clusterKey =
+                new KeyPair(
+                        Keys.publicKey(answer.string("clusterPublicKey")),
+                        Keys.privateKey(answer.string("clusterKey")));
+        Path file =
+                new NodeFolder(
+                                MbrFormat.fromJson(answer.get("mbr").value()),
+                                clusterKey,
+                                id(),
+                                media.requirePort(),
+                                media.host())
+                        .write(draft, enrolment, Optional.empty());
+        if (!parcel.bool("first")) {
+            Files.delete(draft.resolve("data/role.json"));
+        }
+        try (Stream<Path> tree = Files.walk(draft)) {
+            for (Path made : tree.sorted(Comparator.comparing(file::equals)).toList()) {
+                Path to = home.resolve(draft.relativize(made));
+                if (Files.isDirectory(made)) {
+                    ClusterFiles.folder(to);
+                } else {
+                    DurableFile.writePrivate(to, Files.readAllBytes(made));
+                }
+            }
+        }
+        ClusterFiles.delete(draft);
+        DurableFile.syncParent(home);
+    }
+}

@@ -1,0 +1,160 @@
+package io.holdfast.node.init;
+
+import io.holdfast.common.DurableFile;
+import io.holdfast.node.api.SitesView;
+import io.holdfast.standard.Endpoint;
+import io.holdfast.standard.FormatException;
+import io.holdfast.standard.Json;
+import io.holdfast.standard.JsonView;
+import io.holdfast.standard.Mbr;
+import io.holdfast.standard.Site;
+import io.holdfast.standard.TextFiles;
+import io.holdfast.transport.pki.FormatOneIdentity;
+import java.io.IOException;
+import java.nio.charset.StandardCharsets;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.nio.file.attribute.UserPrincipal;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.UUID;
+import java.util.stream.Stream;
+
+/**
+ * What the {@code holdfast} command knows about a cluster: whom to ask, at both sites, and as whom.
+ * Written by {@code init} as {@code operator/context.json}; may be copied elsewhere with its identity.
+ *
+ * @param file where it was read from
+ * @param cluster identity of the cluster
+ * @param name what people call it
+ * @param operator whose certificate it is
+ * @param identity folder with the operator's {@code ca.pem}, {@code cert.pem}, {@code key.pem}
+ * @param clusterDir the folder that {@code init} made, for commands that enrol; may be gone
+ * @param nodes every node, local ones first
+ */
+public record OperatorContext(
+        Path file,
+        UUID cluster,
+        String name,
+        String operator,
+        Path identity,
+        Path clusterDir,
+        List<Node> nodes) {
+    private static final String VERSION = "holdfastContext";
+
+    /** Copies the list. */
+    public OperatorContext {
+        nodes = List.copyOf(nodes);
+    }
+
+    /** One node, and where its REST API listens. */
+    public record Node(String id, Site site, Endpoint rest) {}
+
+    /** The nodes of an MBR that an operator asks: all but the witness. */
+    public static List<Node> nodesOf(Mbr mbr) {
+        return Stream.of(Site.LOCAL, Site.DR)
+                .flatMap(
+                        site -> mbr.nodes(site).stream().map(n -> new Node(n.id(), site, n.rest())))
+                .toList();
+    }
+
+    /** The nodes of a site. */
+    public List<Node> nodes(Site site) {
+        return nodes.stream().filter(n -> n.site() == site).toList();
+    }
+
+    /** The same with the nodes that a cluster has now, but for its witness. */
+    public OperatorContext with(SitesView sites) {
+        List<Node> now =
+                sites.nodes().stream()
+                        .map(n -> new Node(n.id(), Site.ofWord(n.site()), Endpoint.parse(n.rest())))
+                        .filter(n -> n.site() != Site.WITNESS)
+                        .toList();
+        return new OperatorContext(file, cluster, name, operator, identity, clusterDir, now);
+    }
+
+    /** Writes it to its file, whole or not at all. */
+    public void save() throws IOException {
+        JsonView old = Json.parse(TextFiles.decode(Files.readAllBytes(file))).view();
+        String text =
+                print(
+                        cluster,
+                        name,
+                        operator,
+                        old.string("identity"),
+                        old.string("clusterDir"),
+                        nodes);
+        UserPrincipal owner = Files.getOwner(file);
+        DurableFile.write(file, text.getBytes(StandardCharsets.UTF_8));
+        Files.setOwner(file, owner); // also after a command under sudo
+    }
+
+    /** The file's text; paths are written as they are. */
+    static String print(
+            UUID cluster,
+            String name,
+            String operator,
+            String identity,
+            String clusterDir,
+            List<Node> nodes) {
+        List<Json> list = new ArrayList<>();
+        for (Node node : nodes) {
+            list.add(
+                    Json.object()
+                            .put("id", node.id())
+                            .put("site", node.site().word())
+                            .put("rest", node.rest().toString())
+                            .build());
+        }
+        return Json.object()
+                        .put(VERSION, 1)
+                        .put("cluster", cluster)
+                        .put("name", name)
+                        .put("operator", operator)
+                        .put("identity", identity)
+                        .put("clusterDir", clusterDir)
+                        .put("nodes", Json.array(list))
+                        .build()
+                        .pretty()
+                + "\n";
+    }
+
+    /**
+     * Reads a context; its paths are relative to its folder.
+     *
+     * @throws FormatException with the place
+     */
+    public static OperatorContext read(Path file) throws IOException {
+        OperatorContext context = parse(TextFiles.decode(Files.readAllBytes(file)), file);
+        FormatOneIdentity.refuse(context.identity(), "The operator's context " + file);
+        return context;
+    }
+
+    /** The context that a file with this text would be. */
+    static OperatorContext parse(String text, Path file) {
+        JsonView root = Json.parse(text).view();
+        if (root.intValue(VERSION) != 1) {
+            throw root.get(VERSION).refuse("version 1");
+        }
+        List<Node> nodes = new ArrayList<>();
+        for (JsonView node : root.list("nodes")) {
+            nodes.add(
+                    new Node(
+                            node.string("id"),
+                            Site.ofWord(node.string("site")),
+                            Endpoint.parse(node.string("rest"))));
+        }
+        if (nodes.isEmpty()) {
+            throw root.get("nodes").refuse("at least one node");
+        }
+        Path absolute = file.toAbsolutePath().normalize();
+        return new OperatorContext(
+                absolute,
+                root.uuid("cluster"),
+                root.string("name"),
+                root.string("operator"),
+                absolute.resolveSibling(root.string("identity")).normalize(),
+                absolute.resolveSibling(root.string("clusterDir")).normalize(),
+                nodes);
+    }
+}

@@ -1,0 +1,137 @@
+package io.holdfast.node.init;
+
+import com.google.common.jimfs.Configuration;
+import com.google.common.jimfs.Jimfs;
+import io.holdfast.common.DurableFile;
+import io.holdfast.transport.auth.CertificateAuthority;
+import io.holdfast.transport.pki.Credentials;
+import java.io.IOException;
+import java.nio.charset.StandardCharsets;
+import java.nio.file.DirectoryStream;
+import java.nio.file.FileSystem;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.List;
+import java.util.UUID;
+
+/** The folder of a further operator: context, identity with the shares of dedup domains, and the sealed issuer of members. */
+public final class OperatorFolder {
+    private OperatorFolder() {}
+
+    /**
+     * Writes a new folder; after an exception it is gone again.
+     *
+     * @param of whose nodes it names
+     * @param issuer the cluster's folder whose sealed issuer is copied
+     * @return the context's file
+     * @throws IOException when the folder is not empty or cannot be written
+     */
+    public static Path write(
+            Path home, OperatorContext of, String operator, Credentials credentials, Path issuer)
+            throws IOException {
+        if (ClusterFiles.isOccupied(home)) {
+            throw new IOException("Folder " + home + " is not empty. Name a new one with --folder");
+        }
+        try {
+            return fill(
+                    home,
+                    of.name(),
+                    of.nodes(),
+                    operator,
+                    credentials,
+                    Keepsakes.issuer(issuer).withShares(of.identity()));
+        } catch (IOException | RuntimeException e) {
+            ClusterFiles.delete(home);
+            throw e;
+        }
+    }
+
+    /**
+     * Writes an operator's files, in the place of those that the same operator had there.
+     *
+     * @return the context's file
+     * @throws IOException when they are somebody else's
+     */
+    public static Path fill(
+            Path home,
+            String clusterName,
+            List<OperatorContext.Node> nodes,
+            String operator,
+            Credentials credentials,
+            Keepsakes keepsakes)
+            throws IOException {
+        UUID cluster = CertificateAuthority.clusterOf(credentials.root());
+        Path context = home.resolve("context.json");
+        Path identity = home.resolve("identity");
+        if (Files.exists(context)) {
+            OperatorContext there = OperatorContext.read(context);
+            if (!there.cluster().equals(cluster) || !there.operator().equals(operator)) {
+                throw new IOException(
+                        "Folder "
+                                + home
+                                + " has the context of operator "
+                                + there.operator()
+                                + " of cluster "
+                                + there.name()
+                                + ". Move it away, and repeat this");
+            }
+        } else if (Files.exists(identity) || Files.exists(ClusterFiles.members(home))) {
+            throw new IOException(
+                    "Folder "
+                            + home
+                            + " has somebody else's keys. Move them away, and repeat this");
+        }
+        ClusterFiles.folder(home);
+        DurableFile.write(
+                context,
+                OperatorContext.print(cluster, clusterName, operator, "identity", ".", nodes)
+                        .getBytes(StandardCharsets.UTF_8));
+        credentials.save(identity);
+        keepsakes.neededBy(credentials.chain().getFirst()).save(home);
+        return context;
+    }
+
+    /** An empty file system in memory that can hold such a folder, and so many bytes in all. The caller closes it. */
+    public static FileSystem inMemory(long maxBytes) {
+        return Jimfs.newFileSystem(
+                Configuration.unix().toBuilder()
+                        .setAttributeViews("basic", "owner", "posix")
+                        .setBlockSize(1024)
+                        .setMaxSize(maxBytes)
+                        .setMaxCacheSize(0)
+                        .build());
+    }
+
+    /**
+     * Copies all that an operator has into a new folder, which names nothing outside itself.
+     *
+     * @return the context's file
+     */
+    public static Path copy(OperatorContext of, Path home) throws IOException {
+        copyFiles(of.identity(), home.resolve("identity"));
+        if (Files.isDirectory(ClusterFiles.members(of.clusterDir()))) {
+            copyFiles(ClusterFiles.members(of.clusterDir()), ClusterFiles.members(home));
+        }
+        Path context = home.resolve("context.json");
+        ClusterFiles.write(
+                context,
+                OperatorContext.print(
+                        of.cluster(), of.name(), of.operator(), "identity", ".", of.nodes()));
+        return context;
+    }
+
+    private static void copyFiles(Path from, Path to) throws IOException {
+        ClusterFiles.folder(to);
+        try (DirectoryStream<Path> files = Files.newDirectoryStream(from, Files::isRegularFile)) {
+            for (Path file : files) {
+                DurableFile.writePrivate(
+                        to.resolve(file.getFileName().toString()), Files.readAllBytes(file));
+            }
+        }
+    }
+
+    /** Removes the folder: the operator was refused. */
+    public static void delete(Path home) throws IOException {
+        ClusterFiles.delete(home);
+    }
+}

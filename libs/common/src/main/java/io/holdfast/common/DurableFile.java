@@ -1,0 +1,82 @@
+package io.holdfast.common;
+
+import java.io.IOException;
+import java.nio.ByteBuffer;
+import java.nio.channels.FileChannel;
+import java.nio.file.AtomicMoveNotSupportedException;
+import java.nio.file.FileSystems;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.nio.file.StandardCopyOption;
+import java.nio.file.StandardOpenOption;
+import java.nio.file.attribute.FileAttribute;
+import java.nio.file.attribute.PosixFilePermissions;
+import java.util.Set;
+
+/** Small files that stand whole, old or new, after a loss of power. */
+public final class DurableFile {
+    /** The JDK copies what is written into native memory, and each thread keeps the largest such buffer. */
+    private static final int AT_ONCE = 256 << 10;
+
+    private DurableFile() {}
+
+    /** Temporary file, fsync, rename, fsync of the folder. Durable when this returns. */
+    public static void write(Path file, byte[] bytes) throws IOException {
+        writeAs(file, bytes);
+    }
+
+    /** The same for a secret: only its owner may read the file, from the first byte on. */
+    public static void writePrivate(Path file, byte[] bytes) throws IOException {
+        writeAs(
+                file,
+                bytes,
+                PosixFilePermissions.asFileAttribute(PosixFilePermissions.fromString("rw-------")));
+    }
+
+    private static void writeAs(Path file, byte[] bytes, FileAttribute<?>... attributes)
+            throws IOException {
+        Path temporary = file.resolveSibling(file.getFileName() + ".tmp");
+        Files.deleteIfExists(temporary); // of a process that died
+        try (FileChannel channel =
+                FileChannel.open(
+                        temporary,
+                        Set.of(StandardOpenOption.CREATE_NEW, StandardOpenOption.WRITE),
+                        attributes)) {
+            for (int done = 0; done < bytes.length; ) {
+                done +=
+                        channel.write(
+                                ByteBuffer.wrap(
+                                        bytes, done, Math.min(AT_ONCE, bytes.length - done)));
+            }
+            channel.force(true);
+        }
+        try {
+            Files.move(
+                    temporary,
+                    file,
+                    StandardCopyOption.ATOMIC_MOVE,
+                    StandardCopyOption.REPLACE_EXISTING);
+        } catch (AtomicMoveNotSupportedException e) {
+            throw new IOException("The file system of " + file + " cannot rename atomically", e);
+        }
+        syncParent(file);
+    }
+
+    /** Makes the name of a file or folder durable. */
+    public static void syncParent(Path file) throws IOException {
+        Path parent = file.toAbsolutePath().getParent();
+        if (parent != null) {
+            syncFolder(parent);
+        }
+    }
+
+    /** Makes the names in a folder durable. A file system in memory has nothing to do for that. */
+    public static void syncFolder(Path folder) throws IOException {
+        if (!folder.getFileSystem().equals(FileSystems.getDefault())) {
+            return;
+        }
+        try (FileChannel channel = FileChannel.open(folder, StandardOpenOption.READ)) {
+            channel.force(true);
+        }
+    }
+}

@@ -1,0 +1,113 @@
+package io.holdfast.common.config;
+
+import io.holdfast.standard.Endpoint;
+import io.holdfast.standard.FormatException;
+import io.holdfast.standard.TextFiles;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Optional;
+import java.util.stream.Collectors;
+
+/**
+ * A {@code portal.yml}.
+ *
+ * @param listen where browsers reach the portal
+ * @param identity its folder of keys
+ * @param https the folder that may hold the company's certificate for browsers
+ * @param nodes the REST API of some nodes of both sites; they tell of the others
+ * @param data the folder of its embedded database
+ * @param mariaDb there when that has its statistics instead
+ */
+public record PortalConfig(
+        Endpoint listen,
+        Path identity,
+        Path https,
+        List<Endpoint> nodes,
+        Path data,
+        Optional<MariaDb> mariaDb) {
+    /** Property that the beans of the portal require. */
+    public static final String ENABLED = "holdfast.portal";
+
+    /** A database of the portal's own; the first line of the file is the user's password. */
+    public record MariaDb(String url, String user, Path passwordFile) {}
+
+    /** Where a portal listens unless it is told otherwise. */
+    public static final int PORT = 8686;
+
+    private static final String ADDRESS = "HOST:PORT";
+    private static final int MOST_BYTES = 64 << 10;
+
+    /** Copies the list. */
+    public PortalConfig {
+        nodes = List.copyOf(nodes);
+    }
+
+    /** The text of a new one. */
+    public static String print(Endpoint listen, List<Endpoint> nodes) {
+        return "# The data owners' portal. A certificate for browsers goes into the folder https: cert.pem and key.pem.\n"
+                + "listen: '"
+                + listen
+                + "'\nidentity: identity\nnodes:\n"
+                + nodes.stream().map(node -> "  - '" + node + "'\n").collect(Collectors.joining());
+    }
+
+    /** Reads a file; its paths count from its folder. @throws ConfigException with all that is wrong in it */
+    public static PortalConfig load(Path file) throws IOException, ConfigException {
+        if (Files.size(file) > MOST_BYTES) {
+            throw new ConfigException(
+                    file + " is larger than any portal.yml. Name the one in the portal's folder.");
+        }
+        List<ConfigException.Problem> problems = new ArrayList<>();
+        YamlSection root =
+                YamlSection.read(
+                        file.toString(),
+                        TextFiles.decode(Files.readAllBytes(file)),
+                        "listen, identity and nodes",
+                        problems);
+        Optional<Endpoint> listen = root.value("listen", true, ADDRESS, PortalConfig::address);
+        Optional<String> identity = root.text("identity", true, "a folder");
+        List<String> nodes = root.list("nodes", true, ADDRESS, text -> address(text).isPresent());
+        Optional<MariaDb> mariaDb =
+                root.has("mariadb")
+                        ? mariaDb(root.section("mariadb", true), file)
+                        : Optional.empty();
+        root.end();
+        if (!problems.isEmpty()) {
+            throw new ConfigException(file.toString(), problems);
+        }
+        return new PortalConfig(
+                listen.orElseThrow(),
+                file.resolveSibling(identity.orElseThrow()),
+                file.resolveSibling("https"),
+                nodes.stream().map(Endpoint::parse).toList(),
+                file.resolveSibling("data"),
+                mariaDb);
+    }
+
+    private static Optional<MariaDb> mariaDb(YamlSection section, Path file) {
+        Optional<String> url =
+                section.value(
+                        "url",
+                        true,
+                        "jdbc:mariadb://HOST:PORT/DATABASE",
+                        text -> Optional.of(text).filter(_ -> text.startsWith("jdbc:mariadb://")));
+        Optional<String> user = section.text("user", true, "the database's user");
+        Optional<String> password =
+                section.text("passwordFile", true, "a file whose first line is the password");
+        section.end();
+        return url.flatMap(u ->
+                user.flatMap(
+                        who -> password.map(p -> new MariaDb(u, who, file.resolveSibling(p)))));
+    }
+
+    private static Optional<Endpoint> address(String text) {
+        try {
+            return Optional.of(Endpoint.parse(text)).filter(at -> at.port().isPresent());
+        } catch (FormatException e) {
+            return Optional.empty();
+        }
+    }
+}

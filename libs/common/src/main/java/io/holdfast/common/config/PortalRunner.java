@@ -1,0 +1,13 @@
+package io.holdfast.common.config;
+
+import java.io.IOException;
+
+/** What {@code holdfast portal} runs. Found by {@link java.util.ServiceLoader}. */
+public interface PortalRunner {
+    /**
+     * Runs a portal until it is told to end.
+     *
+     * @throws IOException when it could not start: the message says what, to which thing, what next
+     */
+    void run(PortalConfig config) throws IOException, InterruptedException;
+}

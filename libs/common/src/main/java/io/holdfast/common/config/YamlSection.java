@@ -1,0 +1,352 @@
+package io.holdfast.common.config;
+
+import io.holdfast.standard.Durations;
+import io.holdfast.standard.FormatException;
+import java.io.StringReader;
+import java.time.temporal.ChronoUnit;
+import java.util.ArrayList;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+import java.util.TreeSet;
+import java.util.function.Function;
+import org.jspecify.annotations.Nullable;
+import org.yaml.snakeyaml.LoaderOptions;
+import org.yaml.snakeyaml.Yaml;
+import org.yaml.snakeyaml.error.MarkedYAMLException;
+import org.yaml.snakeyaml.error.YAMLException;
+import org.yaml.snakeyaml.events.Event;
+import org.yaml.snakeyaml.events.ScalarEvent;
+import org.yaml.snakeyaml.nodes.MappingNode;
+import org.yaml.snakeyaml.nodes.Node;
+import org.yaml.snakeyaml.nodes.NodeTuple;
+import org.yaml.snakeyaml.nodes.ScalarNode;
+import org.yaml.snakeyaml.nodes.SequenceNode;
+
+/**
+ * One mapping of a YAML document, read key by key. Whatever is wrong is added to a list with its
+ * line, and reading goes on with nothing in its place, so that all problems are found in one pass.
+ */
+public final class YamlSection {
+    private static final int WRAP_COLUMN = 80;
+
+    private final String path;
+    private final int line;
+    private final Map<String, Node> values = new LinkedHashMap<>();
+    private final Map<String, Integer> lines = new LinkedHashMap<>();
+    private final Set<String> asked = new TreeSet<>();
+    private final List<ConfigException.Problem> problems;
+
+    /**
+     * Reads a mapping.
+     *
+     * @param path dotted prefix with its dot, or empty
+     * @param line where a missing key is reported
+     * @param mapping null for an absent one
+     */
+    public YamlSection(
+            String path,
+            int line,
+            @Nullable MappingNode mapping,
+            List<ConfigException.Problem> problems) {
+        this.path = path;
+        this.line = line;
+        this.problems = problems;
+        if (mapping == null) {
+            return;
+        }
+        for (NodeTuple tuple : mapping.getValue()) {
+            if (!(tuple.getKeyNode() instanceof ScalarNode key)) {
+                problem(lineOf(tuple.getKeyNode()), "a key must be a word");
+                continue;
+            }
+            String name = key.getValue();
+            if (values.putIfAbsent(name, tuple.getValueNode()) != null) {
+                problem(
+                        lineOf(key),
+                        path + name + ": stands here twice; first in line " + lines.get(name));
+            } else {
+                lines.put(name, lineOf(key));
+            }
+        }
+    }
+
+    /**
+     * The top of a document. Only its nodes are composed, and never objects made of them.
+     *
+     * @param file named in errors
+     * @param what it should have, for one that has no keys at all
+     * @param problems get what is wrong below; the caller throws them
+     * @throws ConfigException when it is no YAML, or no mapping
+     */
+    public static YamlSection read(
+            String file, String text, String what, List<ConfigException.Problem> problems)
+            throws ConfigException {
+        LoaderOptions options = new LoaderOptions();
+        options.setCodePointLimit(Math.max(1, text.length()));
+        options.setNestingDepthLimit(10);
+        Node root;
+        try {
+            root = new Yaml(options).compose(new StringReader(text));
+            if (text.contains("!")) {
+                refuseTags(new Yaml(options).parse(new StringReader(text)), problems);
+            }
+        } catch (MarkedYAMLException e) {
+            int line = e.getProblemMark() == null ? 1 : e.getProblemMark().getLine() + 1;
+            String hint = hint(String.valueOf(e.getMessage()), text);
+            throw new ConfigException(
+                    file,
+                    List.of(
+                            new ConfigException.Problem(
+                                    line, "is not YAML: " + e.getProblem() + hint)));
+        } catch (YAMLException e) {
+            throw new ConfigException(
+                    file,
+                    List.of(new ConfigException.Problem(1, "is not YAML: " + e.getMessage())));
+        }
+        if (!(root instanceof MappingNode mapping)) {
+            throw new ConfigException(
+                    file, List.of(new ConfigException.Problem(1, "expected " + what)));
+        }
+        return new YamlSection("", 1, mapping, problems);
+    }
+
+    private static String hint(String error, String text) {
+        if (error.contains("alias")) {
+            return ". Put what begins with * in quotes";
+        }
+        if (error.contains("scanning a tag")) {
+            return ". Put what begins with ! in quotes";
+        }
+        int space = text.indexOf('\u00a0');
+        return space < 0
+                ? ""
+                : ". Line "
+                        + text.substring(0, space + 1).lines().count()
+                        + " has a no-break space; replace it with a plain one";
+    }
+
+    /** YAML takes a leading {@code !} for a tag and drops it, which would turn an exclude pattern into its opposite. */
+    private static void refuseTags(Iterable<Event> events, List<ConfigException.Problem> problems) {
+        for (Event event : events) {
+            if (event instanceof ScalarEvent scalar
+                    && scalar.getTag() != null
+                    && scalar.getTag().startsWith("!")) {
+                problems.add(
+                        new ConfigException.Problem(
+                                scalar.getStartMark().getLine() + 1,
+                                "YAML would drop '"
+                                        + scalar.getTag()
+                                        + "' as a tag. Put what begins with ! in quotes, as in '!keep.log'"));
+            }
+        }
+    }
+
+    /** Reports list items that lack their dashes: YAML joins such lines into one value. */
+    public void refuseJoinedLines(String key) {
+        Node node = values.get(key);
+        if (node == null) {
+            return;
+        }
+        List<Node> items = node instanceof SequenceNode list ? list.getValue() : List.of(node);
+        for (Node item : items) {
+            if (item instanceof ScalarNode scalar && isJoined(scalar)) {
+                problem(
+                        lineOf(item),
+                        path
+                                + key
+                                + ": YAML would join these lines into the one value '"
+                                + scalar.getValue()
+                                + "'. Begin each item with '- ', at the same indentation");
+            }
+        }
+    }
+
+    /** Programs that write YAML also wrap a single value, but only a long one. */
+    private static boolean isJoined(ScalarNode scalar) {
+        int breaks = scalar.getEndMark().getLine() - scalar.getStartMark().getLine();
+        int width =
+                scalar.getStartMark().getColumn()
+                        + scalar.getEndMark().getIndex()
+                        - scalar.getStartMark().getIndex();
+        return scalar.isPlain()
+                && breaks > 0
+                && (width <= breaks * WRAP_COLUMN || scalar.getValue().contains(" /"));
+    }
+
+    /** The keys, in the order in which they stand there. */
+    public List<String> keys() {
+        return List.copyOf(values.keySet());
+    }
+
+    /** Whether a key stands there with nothing after it. */
+    public boolean isBlank(String key) {
+        return values.get(key) instanceof ScalarNode scalar && scalar.getValue().isBlank();
+    }
+
+    /** Leaves a key out: it is known, and not wanted. */
+    public void skip(String key) {
+        asked.add(key);
+    }
+
+    /** Whether a key has a list. */
+    public boolean isList(String key) {
+        return values.get(key) instanceof SequenceNode;
+    }
+
+    /** Whether a key has keys below it. */
+    public boolean isSection(String key) {
+        return values.get(key) instanceof MappingNode;
+    }
+
+    public static int lineOf(Node node) {
+        return node.getStartMark().getLine() + 1;
+    }
+
+    private void problem(int where, String message) {
+        problems.add(new ConfigException.Problem(where, message));
+    }
+
+    /** Reports something about a key that was read. */
+    public void problem(String key, String message) {
+        problem(lineOf(key), path + key + ": " + message);
+    }
+
+    /** The line of a key, or of the section when it is absent. */
+    public int lineOf(String key) {
+        return lines.getOrDefault(key, line);
+    }
+
+    public boolean has(String key) {
+        asked.add(key);
+        return values.containsKey(key);
+    }
+
+    /** The text of a key, or empty: absent (reported when required) or not a text (reported). */
+    public Optional<String> text(String key, boolean required, String expected) {
+        asked.add(key);
+        Node node = values.get(key);
+        if (node == null) {
+            if (required) {
+                problem(key, "is missing; expected " + expected);
+            }
+            return Optional.empty();
+        }
+        if (!(node instanceof ScalarNode scalar)) {
+            problem(key, "is a " + kind(node) + "; expected " + expected);
+            return Optional.empty();
+        }
+        if (scalar.getValue().isBlank()) {
+            problem(key, "is empty; expected " + expected);
+            return Optional.empty();
+        }
+        return Optional.of(scalar.getValue());
+    }
+
+    /** A text that a function understands; what it refuses is reported with the expected form. */
+    public <T> Optional<T> value(
+            String key, boolean required, String expected, Function<String, Optional<T>> reader) {
+        Optional<String> text = text(key, required, expected);
+        if (text.isEmpty()) {
+            return Optional.empty();
+        }
+        Optional<T> value = reader.apply(text.get());
+        if (value.isEmpty()) {
+            problem(key, "'" + text.get() + "' is not valid; expected " + expected);
+        }
+        return value;
+    }
+
+    /** A whole number in a range, or a default when the key is absent. A key in seconds also takes a duration. */
+    public int number(String key, int min, int max, int otherwise) {
+        return value(
+                        key,
+                        false,
+                        "a whole number from " + min + " to " + max,
+                        text -> {
+                            try {
+                                long number =
+                                        key.endsWith("Seconds")
+                                                ? Durations.parseIn(ChronoUnit.SECONDS, text)
+                                                : Long.parseLong(text);
+                                return number < min || number > max
+                                        ? Optional.empty()
+                                        : Optional.of((int) number);
+                            } catch (NumberFormatException | FormatException e) {
+                                return Optional.empty();
+                            }
+                        })
+                .orElse(otherwise);
+    }
+
+    /** A list of texts; what is wrong in it is reported at its own line. */
+    public List<String> list(
+            String key, boolean required, String expected, Function<String, Boolean> good) {
+        asked.add(key);
+        Node node = values.get(key);
+        List<String> list = new ArrayList<>();
+        if (node == null) {
+            if (required) {
+                problem(key, "is missing; expected " + expected);
+            }
+            return list;
+        }
+        if (!(node instanceof SequenceNode sequence)) {
+            problem(key, "is a " + kind(node) + "; expected " + expected);
+            return list;
+        }
+        if (required && sequence.getValue().isEmpty()) {
+            problem(key, "is empty; expected " + expected);
+        }
+        int index = 0;
+        for (Node item : sequence.getValue()) {
+            String name = path + key + "[" + index++ + "]";
+            if (!(item instanceof ScalarNode scalar)) {
+                problem(lineOf(item), name + ": is a " + kind(item) + "; expected " + expected);
+            } else if (!good.apply(scalar.getValue())) {
+                problem(
+                        lineOf(item),
+                        name + ": '" + scalar.getValue() + "' is not valid; expected " + expected);
+            } else if (list.contains(scalar.getValue())) {
+                problem(lineOf(item), name + ": '" + scalar.getValue() + "' stands here twice");
+            } else {
+                list.add(scalar.getValue());
+            }
+        }
+        return list;
+    }
+
+    /** A section below this one; an empty one when it is absent (reported when required). */
+    public YamlSection section(String key, boolean required) {
+        asked.add(key);
+        Node node = values.get(key);
+        if (node instanceof MappingNode mapping) {
+            return new YamlSection(path + key + ".", lineOf(key), mapping, problems);
+        }
+        if (node != null) {
+            problem(key, "is a " + kind(node) + "; expected keys and values below it");
+        } else if (required) {
+            problem(key, "is missing; expected keys and values below it");
+        }
+        return new YamlSection(path + key + ".", lineOf(key), null, problems);
+    }
+
+    /** Reports the keys that nobody asked for. Call it last. */
+    public void end() {
+        for (String key : values.keySet()) {
+            if (!asked.contains(key)) {
+                problem(key, "is not a key here; expected one of " + String.join(", ", asked));
+            }
+        }
+    }
+
+    private static String kind(Node node) {
+        return switch (node) {
+            case MappingNode m -> "section";
+            case SequenceNode s -> "list";
+            default -> "single value";
+        };
+    }
+}

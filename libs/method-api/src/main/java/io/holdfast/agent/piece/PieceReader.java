@@ -1,0 +1,236 @@
+package io.holdfast.agent.piece;
+
+import io.holdfast.agent.proto.v1.ErrorDetail;
+import io.holdfast.chunk.ChunkId;
+import io.holdfast.chunk.Frame;
+import io.holdfast.chunk.ManifestEntry;
+import io.holdfast.chunk.ManifestReader;
+import io.holdfast.chunk.Opener;
+import io.holdfast.chunk.PieceHeader;
+import io.holdfast.chunk.Reference;
+import io.holdfast.chunk.StoreException;
+import io.holdfast.chunk.WrongKey;
+import io.holdfast.transport.wire.RemoteException;
+import java.io.IOException;
+import java.util.ArrayList;
+import java.util.Arrays;
+import java.util.Iterator;
+import java.util.List;
+import java.util.Optional;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * A data piece as a tree that is read from a storage while it is walked. Every frame is verified: it
+ * is the one asked for, and opens with the key of its reference. One thread walks; others may read the
+ * contents of its entries, which fetch nodes too.
+ */
+public final class PieceReader implements AutoCloseable {
+    private final FrameSource storage;
+    private final Opener opener = new Opener();
+    private final Reference root;
+    private final Runnable checkCancelled;
+    private final PieceHeader header;
+    private final ManifestReader manifest;
+    private final NodesAhead ahead;
+
+    private PieceReader(
+            FrameSource storage, PieceHeader header, Reference root, Runnable checkCancelled) {
+        this.checkCancelled = checkCancelled;
+        this.storage = storage;
+        this.root = root;
+        this.ahead = new NodesAhead(storage, opener);
+        this.header = header;
+        this.manifest = new ManifestReader(this::node, Headroom.HEAP::require);
+    }
+
+    /**
+     * Opens a piece.
+     *
+     * @param id of the PIECE frame
+     * @throws StoreException.Corrupt when the frame is not that piece
+     * @throws JobFailed when {@code key} does not open the piece
+     */
+    public static PieceReader open(FrameSource storage, PieceKey key, ChunkId id)
+            throws IOException {
+        return open(storage, key, id, () -> {});
+    }
+
+    /**
+     * Opens a piece for a job that can be cancelled.
+     *
+     * @param checkCancelled runs before each node of the manifest is read, and throws to end the reading
+     */
+    public static PieceReader open(
+            FrameSource storage, PieceKey key, ChunkId id, Runnable checkCancelled)
+            throws IOException {
+        byte[] frame = one(storage, id);
+        if (!Frame.id(frame).equals(id)) {
+            throw new StoreException.Corrupt(
+                    "The storage answered piece header "
+                            + Frame.id(frame)
+                            + " when asked for "
+                            + id);
+        }
+        PieceHeader header = PieceHeader.parse(frame);
+        if (header.part()) {
+            throw new JobFailed(
+                    "Piece "
+                            + header.record().piece()
+                            + " is what an interrupted backup had sent, and no backup; choose"
+                            + " another");
+        }
+        try {
+            return new PieceReader(storage, header, key.open(header), checkCancelled);
+        } catch (WrongKey e) {
+            throw new JobFailed("This agent cannot open " + e.getMessage());
+        }
+    }
+
+    /** What the piece says of itself. */
+    public PieceHeader header() {
+        return header;
+    }
+
+    /** What opens this piece, and no other. */
+    public byte[] rootKey() {
+        return root.key();
+    }
+
+    /** What was backed up. */
+    public ManifestEntry root() throws IOException {
+        return manifest.root(root);
+    }
+
+    /** What stands in a folder, in order of names; may throw {@code UncheckedIOException}. */
+    public Iterable<ManifestEntry> entries(ManifestEntry folder) throws IOException {
+        return manifest.entries(node(folder));
+    }
+
+    /** The same, for who must know what he holds. */
+    public ManifestReader.EntryIterator iterator(ManifestEntry folder) throws IOException {
+        return manifest.iterator(node(folder));
+    }
+
+    /**
+     * The entries that a path leads through, the one that it names last; none of them for the root.
+     *
+     * @param path names joined by slashes, of which some may be too many
+     * @return empty when there is no such path
+     */
+    public Optional<List<ManifestEntry>> steps(ManifestEntry root, byte[] path) throws IOException {
+        List<ManifestEntry> steps = new ArrayList<>();
+        ManifestEntry at = root;
+        int end;
+        for (int from = 0; from < path.length; from = end + 1) {
+            end = from;
+            while (end < path.length && path[end] != '/') {
+                end++;
+            }
+            if (end > from) {
+                ManifestEntry next = entry(at, Arrays.copyOfRange(path, from, end));
+                if (next == null) {
+                    return Optional.empty();
+                }
+                steps.add(next);
+                at = next;
+            }
+        }
+        return Optional.of(steps);
+    }
+
+    private @Nullable ManifestEntry entry(ManifestEntry folder, byte[] name) throws IOException {
+        if (folder.type() == ManifestEntry.Type.DIRECTORY) {
+            for (ManifestEntry entry : entries(folder)) {
+                if (Arrays.equals(entry.name(), name)) {
+                    return entry;
+                }
+            }
+        }
+        return null;
+    }
+
+    private static Reference node(ManifestEntry folder) throws StoreException.Corrupt {
+        return folder.subtree()
+                .orElseThrow(
+                        () -> new StoreException.Corrupt("a folder of the manifest has no node"));
+    }
+
+    /**
+     * Makes ready for a walk through these folders, unless the first one's node has come already. A failure shows when a
+     * node is needed.
+     *
+     * @param deep whether all folders below them will be walked, too
+     */
+    public synchronized void fetchAhead(Stream<ManifestEntry> folders, boolean deep) {
+        Iterator<ManifestEntry> each = folders.iterator();
+        List<Reference> nodes = new ArrayList<>();
+        while (each.hasNext() && nodes.size() < NodesAhead.NODES) {
+            each.next().subtree().ifPresent(nodes::add);
+            if (nodes.size() == 1 && ahead.has(nodes.getFirst())) {
+                return;
+            }
+        }
+        ahead.fetch(nodes, deep);
+    }
+
+    /** The plain bytes of a chunk of a file. */
+    public synchronized byte[] chunk(Reference id) throws IOException {
+        return opener.data(id, one(storage, id.id()));
+    }
+
+    /** The same, from one of the {@link #frames}. */
+    public synchronized byte[] chunk(Reference id, byte[] frame) throws IOException {
+        return opener.data(id, frame);
+    }
+
+    /** The frames of some chunks, fetched with one question, and not checked yet. */
+    public synchronized List<byte[]> frames(List<Reference> ids) throws IOException {
+        List<byte[]> frames = new ArrayList<>();
+        storage.read(ids.stream().map(Reference::id).toList(), (_, frame) -> frames.add(frame));
+        if (frames.size() != ids.size()) {
+            throw new StoreException.Missing(
+                    "the storage answered no chunk " + ids.get(frames.size()).id());
+        }
+        return frames;
+    }
+
+    private synchronized Opener.Opened node(Reference id) throws IOException {
+        checkCancelled.run();
+        Headroom.HEAP.require(2L * Frame.MAX_PLAIN_BYTES);
+        Opener.Opened fetched = ahead.take(id);
+        return fetched != null ? fetched : opener.open(id, one(storage, id.id()));
+    }
+
+    private static byte[] one(FrameSource storage, ChunkId id) throws IOException {
+        List<byte[]> found = new ArrayList<>(1);
+        storage.read(List.of(id), (asked, frame) -> found.add(frame));
+        if (found.size() != 1) {
+            throw new StoreException.Missing("the storage answered no chunk " + id);
+        }
+        return found.getFirst();
+    }
+
+    /** Why a chunk cannot be had, when that concerns this chunk alone; null for any other failure. */
+    public static @Nullable String damage(IOException e) {
+        return switch (e) {
+            case StoreException.Corrupt corrupt -> message(corrupt);
+            case StoreException.Missing missing -> message(missing);
+            case RemoteException.Refused refused
+                    when refused.code() == ErrorDetail.Code.NOT_FOUND
+                            || refused.code() == ErrorDetail.Code.CORRUPT ->
+                    message(refused);
+            default -> null;
+        };
+    }
+
+    private static String message(Exception e) {
+        String message = e.getMessage();
+        return message == null ? e.getClass().getSimpleName() : message;
+    }
+
+    @Override
+    public void close() {
+        opener.close();
+    }
+}

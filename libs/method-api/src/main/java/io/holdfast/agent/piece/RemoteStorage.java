@@ -1,0 +1,179 @@
+package io.holdfast.agent.piece;
+
+import io.holdfast.agent.proto.v1.OpenSessionRequest.Purpose;
+import io.holdfast.agent.proto.v1.Ticket;
+import io.holdfast.chunk.ChunkId;
+import io.holdfast.storage.client.FrameSink;
+import io.holdfast.storage.client.Storage;
+import io.holdfast.storage.client.StorageClient;
+import io.holdfast.storage.client.StorageSession;
+import io.holdfast.transport.wire.RemoteException;
+import java.io.IOException;
+import java.util.BitSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.TreeMap;
+import java.util.UUID;
+import java.util.concurrent.atomic.AtomicLong;
+import java.util.stream.Collectors;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/** A storage or a pool behind a {@link Storage}: one session, and one stream of frames once needed. */
+public final class RemoteStorage implements JobStorage {
+    private static final Logger log = LoggerFactory.getLogger(RemoteStorage.class);
+
+    private final Storage client;
+    private final StorageSession session;
+    private final Object opening = new Object();
+    private StorageClient.@org.jspecify.annotations.Nullable PutStream stream;
+    private final AtomicLong lastSequence = new AtomicLong();
+    private final Map<Long, Integer> unacknowledged = new TreeMap<>();
+    private long durableBytes;
+    private long durableFrames;
+    private long acknowledged;
+
+    private RemoteStorage(Storage client, StorageSession session) {
+        this.client = client;
+        this.session = session;
+    }
+
+    /** Opens a session. @throws RemoteException what the storage refused, or that it is away */
+    public static RemoteStorage open(
+            Storage client, UUID job, String identifier, Purpose purpose, Ticket ticket)
+            throws RemoteException {
+        return new RemoteStorage(client, client.openSession(job, identifier, purpose, ticket));
+    }
+
+    @Override
+    public UUID incarnation() {
+        return session.storeIncarnation();
+    }
+
+    @Override
+    public Set<ChunkId> knows(List<ChunkId> pieces) throws IOException {
+        BitSet known = client.know(session, pieces);
+        if (!known.isEmpty()) {
+            Thread.ofVirtual().name("first-question").start(() -> askEarly(pieces.getFirst()));
+        }
+        return known.stream().mapToObj(pieces::get).collect(Collectors.toSet());
+    }
+
+    /**
+     * A storage walks the known pieces at a session's first question. Asked now, it does so while the source is read, and not
+     * after that: a backup with few changes has no other question before its end.
+     */
+    private void askEarly(ChunkId any) {
+        try {
+            var _ = client.missing(session, List.of(any));
+        } catch (IOException | RuntimeException e) {
+            log.debug(
+                    "the next question of session {} will fail, too: {}",
+                    session.id(),
+                    e.toString());
+        }
+    }
+
+    @Override
+    public BitSet missing(List<ChunkId> ids) throws IOException {
+        return client.missing(session, ids);
+    }
+
+    private StorageClient.PutStream stream() {
+        synchronized (opening) {
+            StorageClient.PutStream open = stream;
+            if (open == null) {
+                open = client.put(session);
+                open.onDurable(this::acknowledge);
+                stream = open;
+            }
+            return open;
+        }
+    }
+
+    @Override
+    public void put(byte[] frame) throws IOException {
+        long sequence = stream().put(frame);
+        lastSequence.accumulateAndGet(sequence, Math::max);
+        synchronized (unacknowledged) {
+            if (sequence <= acknowledged) {
+                count(frame.length);
+            } else {
+                unacknowledged.put(sequence, frame.length);
+            }
+        }
+    }
+
+    @Override
+    public void flush() throws IOException {
+        stream().flush();
+    }
+
+    private void acknowledge(long sequence) {
+        synchronized (unacknowledged) {
+            acknowledged = Math.max(acknowledged, sequence);
+            var done = unacknowledged.entrySet().iterator();
+            while (done.hasNext()) {
+                Map.Entry<Long, Integer> frame = done.next();
+                if (frame.getKey() > sequence) {
+                    break;
+                }
+                count(frame.getValue());
+                done.remove();
+            }
+        }
+    }
+
+    private void count(int frameBytes) {
+        durableBytes += frameBytes;
+        durableFrames++;
+    }
+
+    @Override
+    public void awaitDurable() throws IOException {
+        long last = lastSequence.get();
+        if (last > 0) {
+            stream().awaitDurable(last);
+        }
+    }
+
+    @Override
+    public long durableBytes() {
+        synchronized (unacknowledged) {
+            return durableBytes;
+        }
+    }
+
+    @Override
+    public long durableFrames() {
+        synchronized (unacknowledged) {
+            return durableFrames;
+        }
+    }
+
+    @Override
+    public Committed commit(byte[] pieceFrame) throws IOException {
+        return new Committed(client.commitPiece(session, pieceFrame).missing());
+    }
+
+    @Override
+    public void read(List<ChunkId> ids, FrameSink sink) throws IOException {
+        client.read(session, ids, sink);
+    }
+
+    @Override
+    public void close() {
+        synchronized (opening) {
+            if (stream != null) {
+                stream.close();
+            }
+        }
+        try {
+            client.closeSession(session);
+        } catch (RemoteException e) {
+            // The storage ends an idle session itself; its pins go then.
+            log.info("session {} not closed: {}", session.id(), e.getMessage());
+        }
+    }
+}

@@ -1,0 +1,126 @@
+package io.holdfast.agent.stream;
+
+import io.holdfast.agent.method.Parameters;
+import io.holdfast.agent.piece.JobFailed;
+import io.holdfast.standard.Identifier;
+import io.holdfast.standard.Identifier.Param.KeyValue;
+import io.holdfast.transport.wire.Errors;
+import java.io.IOException;
+import java.nio.file.Path;
+import java.util.List;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
+
+/**
+ * The method for anything that a program can write and read back: {@code exec://NAME} or {@code exec://NAME/WHAT}. The folder
+ * {@code exec/NAME} of the agent is the allow-list, and an order carries no command:
+ *
+ * <table>
+ * <caption>What is in that folder</caption>
+ * <tr><td>{@code backup}</td><td>writes the data to stdout</td></tr>
+ * <tr><td>{@code restore}</td><td>reads it from stdin</td></tr>
+ * <tr><td>{@code restore-foreign}</td><td>the same for another client's piece, which may be a thief's</td></tr>
+ * <tr><td>{@code parameters}</td><td>the parameters that an identifier may have, one a line; they become arguments</td></tr>
+ * </table>
+ *
+ * @param name {@code exec}; or that of one folder, as {@code rman}, and then the location is WHAT alone
+ * @param home the agent's folder
+ */
+public record ExecMethod(String name, String version, Path home) implements StreamMethod {
+    private static final String STREAM = "stream";
+
+    /** WHAT has no sign that means something to a shell, and is no option. */
+    private static final Pattern LOCATION =
+            Pattern.compile("(\\w[\\w.-]{0,99})(?:/(\\w[\\w.-]{0,127}))?");
+
+    @Override
+    public Parameters sourceParameters() {
+        return Parameters.ANY;
+    }
+
+    @Override
+    public Parameters targetParameters() {
+        return Parameters.ANY;
+    }
+
+    @Override
+    public Dumping dump(Identifier input) {
+        Matcher location = location(input);
+        return dump -> {
+            Program program =
+                    program(input, location, "backup").with("HOLDFAST_JOB", dump.job().toString());
+            if (dump.add(STREAM, program) == 0) {
+                throw new JobFailed(location.group(1) + "/backup has written nothing");
+            }
+        };
+    }
+
+    @Override
+    public Loading load(Identifier output) {
+        Matcher location = location(output);
+        return stored -> {
+            String role = stored.foreign() ? "restore-foreign" : "restore";
+            if (stored.foreign()) {
+                requireProgram(stored, location.group(1), role);
+            }
+            long bytes = stored.size(STREAM);
+            Program program =
+                    program(output, location, role)
+                            .with("HOLDFAST_JOB", stored.job().toString())
+                            .with("HOLDFAST_BYTES", Long.toString(bytes))
+                            .with("HOLDFAST_OVERWRITE", Boolean.toString(stored.overwrite()));
+            if (!stored.dryRun()) {
+                stored.feed(STREAM, program);
+            }
+            return "%s/%s %s %d bytes"
+                    .formatted(
+                            location.group(1),
+                            role,
+                            stored.dryRun() ? "would be given" : "has taken",
+                            bytes);
+        };
+    }
+
+    private void requireProgram(Stored stored, String folder, String role) throws IOException {
+        try {
+            var _ = OwnFiles.program(home, folder, role);
+        } catch (JobFailed e) {
+            throw stored.forLackOfTrust(String.valueOf(e.getMessage()));
+        }
+    }
+
+    private Matcher location(Identifier identifier) {
+        Matcher location =
+                LOCATION.matcher((name.equals("exec") ? "" : name + "/") + identifier.location());
+        if (!location.matches()) {
+            throw Errors.refused(
+                    "Refused " + identifier + ": its location is no plain name",
+                    "Write exec://NAME, exec://NAME/WHAT or rman://WHAT, of letters, digits, '_', '.' and '-'");
+        }
+        return location;
+    }
+
+    private Program program(Identifier identifier, Matcher location, String role)
+            throws IOException {
+        Program program = OwnFiles.program(home, location.group(1), role);
+        Path list = home.resolve("exec").resolve(location.group(1)).resolve("parameters");
+        List<String> allowed = OwnFiles.lines(list, list);
+        Parameters ofNode = StreamMethod.restoring(List.of(), List.of());
+        for (Identifier.Param param : identifier.params().subList(1, identifier.params().size())) {
+            String word =
+                    param instanceof KeyValue(String key, String value)
+                            ? key + ":" + value
+                            : param.value();
+            if (identifier.method().equals("WRITE") && ofNode.takes(param)) {
+                continue;
+            }
+            if (!allowed.contains(word)) {
+                throw new JobFailed(
+                        "This client does not allow the parameter '%s'. To allow it, write it as a line into %s"
+                                .formatted(word, list));
+            }
+            program = program.and(word);
+        }
+        return program.with("HOLDFAST_WHAT", location.group(2) == null ? "" : location.group(2));
+    }
+}

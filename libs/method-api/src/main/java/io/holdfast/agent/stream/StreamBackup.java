@@ -1,0 +1,333 @@
+package io.holdfast.agent.stream;
+
+import io.grpc.StatusRuntimeException;
+import io.holdfast.agent.method.Method;
+import io.holdfast.agent.method.Methods;
+import io.holdfast.agent.piece.JobFailed;
+import io.holdfast.agent.piece.JobMonitor;
+import io.holdfast.agent.piece.JobStorage;
+import io.holdfast.agent.piece.PartPieces;
+import io.holdfast.agent.piece.PieceReader;
+import io.holdfast.agent.piece.PieceWriter;
+import io.holdfast.agent.proto.v1.NamedSource;
+import io.holdfast.agent.proto.v1.Outcome;
+import io.holdfast.agent.proto.v1.RestoreOrder;
+import io.holdfast.chunk.ChunkId;
+import io.holdfast.chunk.ManifestEntry;
+import io.holdfast.standard.BackupRules;
+import io.holdfast.standard.ClientResource;
+import io.holdfast.standard.Identifier;
+import io.holdfast.standard.Source;
+import io.holdfast.transport.wire.Errors;
+import io.holdfast.transport.wire.Wire;
+import java.io.IOException;
+import java.nio.charset.StandardCharsets;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.Iterator;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Optional;
+import java.util.TreeMap;
+
+/**
+ * A backup with dumps in it. Used once, by the job's thread.
+ *
+ * <table>
+ * <caption>The piece, by the input</caption>
+ * <tr><th>input</th><th>piece</th><th>when a dump fails</th></tr>
+ * <tr><td>one named source</td><td>the dump's folder</td><td>the job fails</td></tr>
+ * <tr><td>several sources</td><td>{@code /}, with the files, and each dump at its {@link Source#path}</td><td>the piece has
+ *     nothing of it, and the outcome says so; when nothing else is left, the job fails</td></tr>
+ * </table>
+ */
+public final class StreamBackup {
+    private static final Duration PART_EVERY = Duration.ofMinutes(10);
+    private static final long FAILED = -1;
+
+    private final Method.Backup backup;
+
+    /** By named source. */
+    private final Map<String, StreamMethod.Dumping> dumpings;
+
+    /** Of each of them, as {@link Dump#ownBytes} or {@link #FAILED}. */
+    private final Map<String, Long> sizes = new HashMap<>();
+
+    private final List<PieceReader> earlier = new ArrayList<>();
+    private final List<String> failures = new ArrayList<>();
+    private long dumpedFiles;
+    private int passes;
+
+    private StreamBackup(Method.Backup backup, Map<String, StreamMethod.Dumping> dumpings) {
+        this.backup = backup;
+        this.dumpings = dumpings;
+    }
+
+    /** The backup of one named source. */
+    static Method.Transfer ofOne(Method.Backup backup, StreamMethod.Dumping dumping) {
+        String source = backup.piece().record().dataPiece();
+        StreamBackup one = new StreamBackup(backup, Map.of(source, dumping));
+        return (storage, monitor) -> {
+            PieceWriter.Source reading =
+                    writer -> {
+                        one.passes++;
+                        return one.dump(source, "", writer, writer.newLane(), storage);
+                    };
+            return commit(backup.piece(), backup, reading, storage, monitor)
+                    .addSourceFiles(one.sizes.getOrDefault(source, 0L));
+        };
+    }
+
+    /** The backup of several sources, of which the order names some. One that no method can read fails alone. */
+    public static Method.Transfer ofSeveral(Method.Backup backup, Methods methods) {
+        Map<String, StreamMethod.Dumping> dumpings = new LinkedHashMap<>();
+        for (NamedSource named : backup.order().getNamedList()) {
+            dumpings.put(
+                    Source.parse(named.getSource()).toString(),
+                    dumping(Identifier.parse(named.getInput()), methods));
+        }
+        List<String> sources = Source.several(backup.input());
+        if (!sources.stream()
+                        .filter(Source::isNamed)
+                        .toList()
+                        .equals(List.copyOf(dumpings.keySet()))
+                || !backup.input().location().equals("/")) {
+            throw Errors.refused(
+                    "Refused input " + backup.input() + ": its order names other sources",
+                    "Correct the order");
+        }
+        StreamBackup several = new StreamBackup(backup, dumpings);
+        return sources.size() == dumpings.size() ? several.alone() : several.withFiles(methods);
+    }
+
+    private static StreamMethod.Dumping dumping(Identifier input, Methods methods) {
+        try {
+            return methods.forSource(input) instanceof StreamMethod method
+                    ? method.dump(input)
+                    : failing(
+                            "Its method makes a piece of its own. Let it be the only source of its client");
+        } catch (StatusRuntimeException refusal) {
+            return failing(String.valueOf(Errors.of(refusal).getMessage()));
+        }
+    }
+
+    private static StreamMethod.Dumping failing(String why) {
+        return _ -> {
+            throw new JobFailed(why);
+        };
+    }
+
+    private PieceWriter.Spec withDumps() {
+        PieceWriter.Spec piece = backup.piece();
+        return new PieceWriter.Spec(piece.job(), piece.record(), piece.chunking(), this::dumpAll);
+    }
+
+    private Method.Transfer alone() {
+        PieceWriter.Source top =
+                writer -> {
+                    if (failures.size() == dumpings.size()) {
+                        throw new JobFailed(
+                                "Nothing was backed up. " + String.join(". ", failures));
+                    }
+                    return new PieceWriter.Contents(
+                            ManifestEntry.directory(
+                                    new byte[0],
+                                    Dump.attributes(0755, micros()),
+                                    writer.newLane().top(List.of())),
+                            0,
+                            0);
+                };
+        return (storage, monitor) -> told(commit(withDumps(), backup, top, storage, monitor));
+    }
+
+    private Method.Transfer withFiles(Methods methods) {
+        Identifier all = backup.input();
+        Identifier input =
+                new Identifier(
+                        all.endpoint(),
+                        all.method(),
+                        all.params().stream()
+                                .filter(p -> !Source.isNamed(p.value()) && !p.value().equals("/"))
+                                .toList(),
+                        all.location());
+        Method.Transfer files =
+                methods.forSource(input)
+                        .source(
+                                new Method.Backup(
+                                        input,
+                                        withDumps(),
+                                        backup.keys(),
+                                        backup.incremental(),
+                                        backup.epoch(),
+                                        backup.order()));
+        if (!(files instanceof Method.FromSnapshot snapshot)) {
+            return (storage, monitor) -> told(files.run(storage, monitor));
+        }
+        return new Method.FromSnapshot() {
+            @Override
+            public void take(JobMonitor monitor) throws IOException {
+                snapshot.take(monitor);
+            }
+
+            @Override
+            public Outcome.Builder run(JobStorage storage, JobMonitor monitor) throws IOException {
+                return told(snapshot.run(storage, monitor));
+            }
+
+            @Override
+            public void remove() throws IOException {
+                snapshot.remove();
+            }
+        };
+    }
+
+    /** Reads once more where the storage has lost what an earlier dump had. */
+    private static Outcome.Builder commit(
+            PieceWriter.Spec piece,
+            Method.Backup backup,
+            PieceWriter.Source source,
+            JobStorage storage,
+            JobMonitor monitor)
+            throws IOException {
+        for (int pass = 0; pass < 2; pass++) {
+            PieceWriter writer =
+                    new PieceWriter(piece, backup.keys(), storage, monitor, PartPieces.Notes.NONE);
+            if (writer.write(source) instanceof PieceWriter.Committed done) {
+                int warnings = monitor.warnings();
+                return Outcome.newBuilder()
+                        .setState(
+                                warnings > 0
+                                        ? Outcome.State.COMPLETED_WITH_WARNINGS
+                                        : Outcome.State.COMPLETED)
+                        .setMessage(warnings > 0 ? "The job's log has warnings" : "")
+                        .setWarnings(warnings)
+                        .setPieceHeader(Wire.bytes(done.header()))
+                        .setRoot(Wire.bytes(done.root()))
+                        .setSourceBytes(done.bytes())
+                        .setFilesTotal(done.files());
+            }
+        }
+        throw new JobFailed(
+                "The storage lacks chunks that it was sent; check its store, then run the job again");
+    }
+
+    /** The outcome with a number for each source, in the order of the input. */
+    private Outcome.Builder told(Outcome.Builder outcome) {
+        Iterator<Long> ofPaths = List.copyOf(outcome.getSourceFilesList()).iterator();
+        long ofRoot = outcome.getFilesTotal() - dumpedFiles;
+        outcome.clearSourceFiles();
+        for (String source : Source.several(backup.input())) {
+            outcome.addSourceFiles(
+                    Source.isNamed(source)
+                            ? sizes.getOrDefault(source, FAILED)
+                            : ofPaths.hasNext() ? ofPaths.next() : ofRoot);
+        }
+        return failures.isEmpty() ? outcome : outcome.setMessage(String.join(". ", failures));
+    }
+
+    /** One folder for each method, with the dumps that are whole. */
+    private List<PieceWriter.Contents> dumpAll(PieceWriter writer, JobStorage storage)
+            throws IOException {
+        passes++;
+        failures.clear();
+        PieceWriter.Lane lane = writer.newLane();
+        Map<String, List<PieceWriter.Contents>> byMethod = new TreeMap<>();
+        for (String source : dumpings.keySet()) {
+            String[] names = Source.path(source).split("/", -1);
+            try {
+                PieceWriter.Contents dump = dump(source, names[2], writer, lane, storage);
+                byMethod.computeIfAbsent(names[1], _ -> new ArrayList<>()).add(dump);
+            } catch (IOException e) {
+                writer.monitor().checkCancelled();
+                sizes.put(source, FAILED);
+                failures.add(source + " has failed: " + e.getMessage());
+                writer.monitor()
+                        .warning(
+                                Source.path(source).substring(1).getBytes(StandardCharsets.UTF_8),
+                                "not in this backup: " + e.getMessage());
+            }
+        }
+        List<PieceWriter.Contents> folders = new ArrayList<>();
+        for (Map.Entry<String, List<PieceWriter.Contents>> method : byMethod.entrySet()) {
+            folders.add(Dump.folder(lane, method.getKey(), micros(), method.getValue()));
+        }
+        lane.flush();
+        dumpedFiles = folders.stream().mapToLong(PieceWriter.Contents::files).sum();
+        return folders;
+    }
+
+    private PieceWriter.Contents dump(
+            String source,
+            String name,
+            PieceWriter writer,
+            PieceWriter.Lane lane,
+            JobStorage storage)
+            throws IOException {
+        int seconds = backup.order().getRunSeconds();
+        Dump dump =
+                new Dump(
+                        new Dump.Context(
+                                writer,
+                                lane,
+                                backup.piece().job(),
+                                micros(),
+                                backup.incremental(),
+                                () -> before(source, storage, writer.monitor())));
+        writer.monitor()
+                .allowSilence(seconds > 0 ? Duration.ofSeconds(seconds) : BackupRules.RUN_LIMIT);
+        try (PartPieces.Saving _ = writer.parts().every(PART_EVERY)) {
+            Objects.requireNonNull(dumpings.get(source)).into(dump);
+            sizes.put(source, dump.ownBytes());
+            return dump.written(name);
+        } finally {
+            writer.monitor().allowSilence(JobMonitor.NO_LIMIT);
+            earlier.forEach(PieceReader::close);
+            earlier.clear();
+        }
+    }
+
+    private Optional<Stored> before(String source, JobStorage storage, JobMonitor monitor)
+            throws IOException {
+        if (passes > 1) {
+            monitor.warn("The storage lacks chunks, so " + source + " builds on no earlier backup");
+            return Optional.empty();
+        }
+        List<ChunkId> pieces =
+                Wire.chunkIds(backup.order().getBefore(), ClientResource.MOST_SOURCES);
+        var held = pieces.isEmpty() ? List.<ChunkId>of() : storage.knows(pieces);
+        for (ChunkId id : pieces.stream().filter(held::contains).toList()) {
+            try {
+                PieceReader piece =
+                        PieceReader.open(storage, header -> header.open(backup.keys()), id);
+                earlier.add(piece);
+                if (!piece.header().domain().equals(backup.keys().domain())) {
+                    continue; // building on it would keep the client in the dedup domain that it
+                    // has left
+                }
+                String root = piece.header().record().dataPiece();
+                if (root.equals(source) || root.equals("/")) {
+                    Optional<Stored> found =
+                            Stored.at(
+                                    piece,
+                                    root.equals("/") ? Source.path(source) : "",
+                                    monitor,
+                                    backup.piece().job(),
+                                    RestoreOrder.getDefaultInstance());
+                    if (found.isPresent()) {
+                        return found;
+                    }
+                }
+            } catch (IOException e) {
+                monitor.warn("The last backup of " + source + " cannot be read: " + e.getMessage());
+            }
+        }
+        return Optional.empty();
+    }
+
+    private long micros() {
+        return backup.piece().record().backupTimeMicros();
+    }
+}

@@ -1,0 +1,181 @@
+package io.holdfast.agent.database;
+
+import io.holdfast.agent.method.Parameters;
+import io.holdfast.agent.piece.JobFailed;
+import io.holdfast.agent.piece.JobMonitor;
+import io.holdfast.agent.stream.Dump;
+import io.holdfast.agent.stream.StreamMethod;
+import io.holdfast.standard.DatabaseNames;
+import io.holdfast.standard.Identifier;
+import io.holdfast.standard.Letters;
+import io.holdfast.transport.wire.Errors;
+import java.io.BufferedInputStream;
+import java.io.IOException;
+import java.io.InputStream;
+import java.nio.file.Path;
+import java.time.Instant;
+import java.util.List;
+import java.util.Optional;
+
+/**
+ * The methods {@code mariadb://DATABASE} and {@code mysql://DATABASE}: one database as statements, and of MariaDB its
+ * {@link Binlogs}.
+ *
+ * @param home the agent's folder
+ */
+record MariaDbMethod(String name, String version, Path home) implements StreamMethod {
+    static final String DUMP = "dump.sql";
+    private static final int HEAD_BYTES = 1 << 14;
+
+    private static final String WITHOUT_TRANSACTIONS =
+            """
+            SELECT HEX(table_name) FROM information_schema.tables t JOIN information_schema.engines e ON t.engine = e.engine
+            WHERE table_schema = DATABASE() AND e.transactions <> 'YES' LIMIT 1\
+            """;
+
+    @Override
+    public Parameters sourceParameters() {
+        return new Parameters(List.of(), Server.CHOOSING);
+    }
+
+    @Override
+    public Parameters targetParameters() {
+        return StreamMethod.restoring(
+                        List.of(Neighbours.SHARED, Restoring.SKIP_FAILED), Server.CHOOSING)
+                .and(List.of(), List.of(Logs.UNTIL));
+    }
+
+    @Override
+    public Dumping dump(Identifier input) {
+        String database = database(input);
+        return dump -> {
+            MariaDb server = server(input);
+            MariaDbBackupUser user = MariaDbBackupUser.of(server, database, dump.monitor());
+            try {
+                user.check(server, dump);
+                dump(server, database, dump);
+            } catch (JobFailed e) {
+                throw withNextStep(e, user);
+            }
+        };
+    }
+
+    private static JobFailed withNextStep(JobFailed failure, MariaDbBackupUser user) {
+        String said = String.valueOf(failure.getMessage());
+        if (said.contains("references invalid table") || said.contains("as a definer")) {
+            return new JobFailed(
+                    said
+                            + ". No dump can be made while a view is broken: create its definer, mend it with CREATE OR REPLACE VIEW, or drop it, and back up again");
+        }
+        if (said.matches("(?s).*(Access denied|command denied|insuffici?ent privileges).*")) {
+            return new JobFailed(said + ". " + user.advice());
+        }
+        if (said.matches("(?s).*Error (2013|2026):.*when dumping table.*")) {
+            return new JobFailed(
+                    said
+                            + ". Unless the server or the session was stopped, the dump has waited too long for the backup storage or the network."
+                            + " To let it wait, run: SET GLOBAL net_write_timeout = 3600, and add that to the server's configuration");
+        }
+        return failure;
+    }
+
+    @Override
+    public Loading load(Identifier output) {
+        String database = database(output);
+        if (MariaDb.OF_THE_SERVER.contains(Letters.lower(database))) {
+            throw Errors.refused(
+                    "Refused output " + output + ": that database is the server's own",
+                    "Restore it under another name, and copy what you need");
+        }
+        Optional<Instant> until = Logs.until(output);
+        return stored -> {
+            stored.requireTrusted(Restoring.RUNS_AS_CODE);
+            MariaDb server = server(output);
+            Neighbours.requireNone(stored, output, server::databases);
+            try (Restoring restoring = new Restoring(stored)) {
+                return new MariaDbRestore(server, output, stored, restoring).run(until);
+            }
+        };
+    }
+
+    private MariaDb server(Identifier identifier) throws IOException {
+        return new MariaDb(Server.of(home, name, identifier), name.equals("mysql"), "", "");
+    }
+
+    private String database(Identifier identifier) {
+        Optional<String> correction = DatabaseNames.correction(name, identifier.location());
+        if (correction.isPresent()) {
+            throw Errors.refused(
+                    "Refused " + identifier + ": its location is no name of a database",
+                    correction.get());
+        }
+        return identifier.location();
+    }
+
+    private static void dump(MariaDb server, String database, Dump dump) throws IOException {
+        JobMonitor monitor = dump.monitor();
+        dump.note("name", database);
+        dump.note("collation", server.collation(monitor, database));
+        Optional<Binlogs> logs = Binlogs.of(server, database, monitor);
+        if (logs.isPresent()) {
+            BinlogCoverage.note(server, dump);
+        }
+        List<String> unsafe = server.names(monitor, database, WITHOUT_TRANSACTIONS);
+        if (!unsafe.isEmpty()) {
+            monitor.say(
+                    database,
+                    "writers wait for the dump: table "
+                            + unsafe.getFirst()
+                            + " has no transactions");
+        }
+        boolean locks = !unsafe.isEmpty();
+        String position =
+                add(statements(server, database, locks, logs.isPresent(), monitor), logs, dump);
+        if (logs.isEmpty()) {
+            return;
+        }
+        Logs.add(
+                dump,
+                position,
+                () -> server.sql(monitor, "", "SELECT UNIX_TIMESTAMP()"),
+                (from, into) -> logs.get().add(database, from, into));
+    }
+
+    /** Stores and closes them. @return where they stand in the logs */
+    private static String add(InputStream statements, Optional<Binlogs> logs, Dump dump)
+            throws IOException {
+        try (InputStream in = new BufferedInputStream(statements)) {
+            in.mark(HEAD_BYTES);
+            String position = logs.isEmpty() ? "" : logs.get().position(in.readNBytes(HEAD_BYTES));
+            in.reset();
+            dump.add(DUMP, MariaDbPacketLimit.measured(in, dump));
+            return position;
+        }
+    }
+
+    private static InputStream statements(
+            MariaDb server, String database, boolean locks, boolean hasLogs, JobMonitor monitor)
+            throws IOException {
+        // Without --single-transaction, --master-data locks all databases for the whole dump.
+        boolean wouldLockServer = locks && hasLogs;
+        if (wouldLockServer || MariaDbTable.mayBeInexact(server, database, monitor)) {
+            List<MariaDbTable> tables = MariaDbTable.of(server, database, monitor);
+            if (wouldLockServer || tables.stream().anyMatch(MariaDbTable::isInexact)) {
+                return MariaDbRows.open(server, database, tables, locks, monitor);
+            }
+        }
+        return server.dumper()
+                .and(
+                        "--routines",
+                        "--events",
+                        "--triggers",
+                        "--hex-blob",
+                        "--skip-extended-insert",
+                        "--skip-add-locks",
+                        "--no-autocommit",
+                        locks ? "--lock-tables" : "--single-transaction")
+                .and(hasLogs ? List.of("--master-data=2") : List.of())
+                .and("--", database)
+                .output(monitor, InputStream.nullInputStream());
+    }
+}

@@ -1,0 +1,306 @@
+package io.holdfast.agent.database;
+
+import io.holdfast.agent.method.Parameters;
+import io.holdfast.agent.piece.JobFailed;
+import io.holdfast.agent.piece.JobMonitor;
+import io.holdfast.agent.stream.Dump;
+import io.holdfast.agent.stream.Program;
+import io.holdfast.agent.stream.Running;
+import io.holdfast.agent.stream.Stored;
+import io.holdfast.agent.stream.StreamMethod;
+import io.holdfast.standard.DatabaseNames;
+import io.holdfast.standard.Identifier;
+import io.holdfast.transport.wire.Errors;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.LinkOption;
+import java.nio.file.Path;
+import java.util.Arrays;
+import java.util.List;
+import java.util.Objects;
+import java.util.Optional;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
+import java.util.stream.Stream;
+
+/**
+ * The method {@code sqlite:///PATH}: the database's own pages, copied while {@code sqlite3} holds a read transaction. No
+ * statement of a backup is ever run.
+ *
+ * <p>With a rollback journal, the transaction keeps the file as it is. With a write-ahead log, a checkpoint may copy frames into
+ * the file, but none newer than the transaction; so the log is copied first, and has them all. The log can start anew only
+ * when the transaction needs none of it, and then the file cannot change: a log whose header has changed is left out.
+ *
+ * @param home the agent's folder
+ */
+record SqliteMethod(String version, Path home) implements StreamMethod {
+    static final String DATABASE = "database";
+    private static final String WAL = "-wal";
+    private static final Pattern VERSION = Pattern.compile("3\\.(\\d{1,4})[.\\d]*");
+    private static final int WAL_HEADER = 32;
+    private static final String PATIENCE = ".timeout 60000\n";
+
+    /**
+     * Comes first, and prints one line. SQLite reads its tables of statistics with the schema, and a forged one can have a column
+     * that is computed, by SQLite's own functions, into any number of bytes.
+     */
+    private static final String WARY =
+            "PRAGMA trusted_schema = OFF; PRAGMA hard_heap_limit = " + (256 << 20) + ";\n";
+
+    @Override
+    public String name() {
+        return "sqlite";
+    }
+
+    @Override
+    public Parameters sourceParameters() {
+        return new Parameters(List.of(), List.of());
+    }
+
+    @Override
+    public Parameters targetParameters() {
+        return StreamMethod.restoring(List.of(), List.of());
+    }
+
+    @Override
+    public Dumping dump(Identifier input) {
+        Path file = file(input);
+        return dump -> {
+            if (!Files.isRegularFile(file)) {
+                throw new JobFailed("There is no database file " + file);
+            }
+            dump(place(file), dump);
+        };
+    }
+
+    @Override
+    public Loading load(Identifier output) {
+        Path file = file(output);
+        return stored -> {
+            if (!Files.isDirectory(file.resolveSibling(""))) {
+                throw new JobFailed(
+                        "There is no folder "
+                                + file.getParent()
+                                + "; nothing was restored. Make it first");
+            }
+            return load(place(file), stored);
+        };
+    }
+
+    private static Path file(Identifier identifier) {
+        Optional<String> correction = DatabaseNames.correction("sqlite", identifier.location());
+        if (correction.isPresent()) {
+            throw Errors.refused(
+                    "Refused " + identifier + ": its location is no absolute path of a file",
+                    correction.get());
+        }
+        return Path.of(identifier.location());
+    }
+
+    /** A database file, and the user as whom everything touches it. */
+    private record Place(Server server, Path file, String user) {
+        Program tool(String name, String... arguments) {
+            return server.program(name, user).and(arguments);
+        }
+
+        Program sqlite() {
+            return tool("sqlite3", "-batch", "-bail", "-init", "/dev/null");
+        }
+
+        /** With {@code -safe} where the version has it. What keeps a schema from running anything is {@code WARY}, which needs 3.31. */
+        Program safeSqlite(JobMonitor monitor) throws IOException {
+            Matcher version = VERSION.matcher(tool("sqlite3", "-version").text(monitor, ""));
+            int minor =
+                    version.lookingAt() ? Integer.parseInt(version.group(1)) : Integer.MAX_VALUE;
+            if (minor < 31) {
+                throw new JobFailed(
+                        "sqlite3 is version %s, and 3.31 or later is needed. Install one, and name its folder as 'programs' in %s"
+                                .formatted(version.group(), server.file()));
+            }
+            return minor < 37 ? sqlite() : sqlite().and("-safe");
+        }
+    }
+
+    /** Who owns a part of the way can lead it anywhere, so the first such user's rights are used, and not root's. */
+    private Place place(Path named) throws IOException {
+        SqliteFiles.requireOwn(named);
+        return new Place(Server.named(home, name(), Server.MAIN), named, firstOwner(named));
+    }
+
+    private static String firstOwner(Path path) throws IOException {
+        Path at = path.getRoot();
+        for (Path name : path) {
+            at = at.resolve(name);
+            if (Files.exists(at, LinkOption.NOFOLLOW_LINKS)
+                    && Files.getAttribute(at, "unix:uid", LinkOption.NOFOLLOW_LINKS)
+                            instanceof Integer uid
+                    && uid != 0) {
+                return Integer.toUnsignedString(uid);
+            }
+        }
+        return "";
+    }
+
+    private static void dump(Place place, Dump dump) throws IOException {
+        JobMonitor monitor = dump.monitor();
+        String file = place.file().toString();
+        try (Running reader = place.safeSqlite(monitor).and(file).start(monitor)) {
+            reader.tell(WARY);
+            var _ = reader.line();
+            reader.tell(PATIENCE + "BEGIN; SELECT count(*) FROM sqlite_master;\n");
+            var _ = reader.line();
+            reader.tell("PRAGMA journal_mode;\n");
+            if (reader.line().equals("wal")) {
+                Program header = place.tool("head", "-c", "" + WAL_HEADER, file + WAL);
+                byte[] before = header.bytes(monitor, "");
+                dump.add(DATABASE + WAL, place.tool("cat", file + WAL));
+                if (before.length < WAL_HEADER
+                        || !Arrays.equals(before, header.bytes(monitor, ""))) {
+                    dump.remove(DATABASE + WAL);
+                }
+            } else {
+                monitor.say(
+                        file,
+                        "writers wait for the backup; with PRAGMA journal_mode = WAL they would not");
+            }
+            dump.note(
+                    "mode",
+                    Integer.toOctalString(
+                            (int) Files.getAttribute(place.file(), "unix:mode") & 0666));
+            dump.add(DATABASE, place.tool("cat", file));
+            reader.tell("COMMIT;\n");
+            reader.finish();
+        }
+    }
+
+    private static String load(Place place, Stored stored) throws IOException {
+        JobMonitor monitor = stored.monitor();
+        String file = place.file().toString();
+        String what = "Database " + file;
+        boolean exists = Files.exists(place.file());
+        Restoring.requireFree(stored, exists, what);
+        for (String log : List.of(WAL, "-journal")) {
+            if (!exists && Files.exists(Path.of(file + log))) {
+                throw new JobFailed(
+                        file
+                                + log
+                                + " is left of another database, and would be played into this one. Move it away");
+            }
+        }
+        var _ = stored.size(DATABASE);
+        Program sqlite = place.safeSqlite(monitor);
+        if (stored.dryRun()) {
+            return Restoring.told(stored, exists, what);
+        }
+        try (Restoring restoring = new Restoring(stored)) {
+            Path folder = Objects.requireNonNull(place.file().getParent());
+            String fresh = folder.resolve(restoring.name("new")).toString();
+            restoring.atEnd(
+                    fresh,
+                    lasting ->
+                            place.tool("rm", "-f", fresh, fresh + WAL, fresh + "-shm")
+                                    .text(lasting, ""));
+            for (String suffix : List.of("", WAL)) {
+                if (stored.names().contains(DATABASE + suffix)) {
+                    place.tool("install", "-m", "600", "/dev/null", fresh + suffix)
+                            .text(monitor, "");
+                    stored.feed(
+                            DATABASE + suffix,
+                            place.tool("dd", "of=" + fresh + suffix, "bs=1M", "status=none"));
+                }
+            }
+            Program opened = sqlite.and(fresh);
+            opened.text(monitor, WARY + "PRAGMA wal_checkpoint(TRUNCATE);\n");
+            if (stored.foreign()) {
+                monitor.say(
+                        file,
+                        "is not checked: a check computes what its schema says, and that is not trusted here");
+            } else {
+                check(opened, monitor);
+            }
+            if (exists) {
+                replace(place, folder, restoring, monitor);
+            } else {
+                String mode =
+                        stored.note("mode")
+                                .filter(bits -> !stored.foreign() && bits.matches("[0246]{3}"))
+                                .orElse("600");
+                place.tool("chmod", mode, fresh).text(monitor, "");
+                place.tool("sync", fresh).text(monitor, "");
+                place.tool("ln", "-T", fresh, file).text(monitor, "");
+                place.tool("sync", folder.toString()).text(restoring.lasting(), "");
+            }
+            return Restoring.told(stored, exists, what);
+        }
+    }
+
+    private static void replace(Place place, Path folder, Restoring restoring, JobMonitor monitor)
+            throws IOException {
+        try {
+            // SQLite's own copy is one transaction, and programs that have the file open go on.
+            place.sqlite()
+                    .and(place.file().toString())
+                    .in(folder)
+                    .text(monitor, WARY + PATIENCE + ".restore " + restoring.name("new") + "\n");
+        } catch (JobFailed e) {
+            if (!String.valueOf(e.getMessage())
+                    .matches("(?s).*(not a database|malformed|unsupported file format).*")) {
+                throw e;
+            }
+            replaceFile(place, folder, restoring);
+            monitor.warn(
+                    place.file()
+                            + " was too damaged to be opened, so it is a new file now. Restart the programs that use it");
+        }
+    }
+
+    private static void replaceFile(Place place, Path folder, Restoring restoring)
+            throws IOException {
+        JobMonitor lasting = restoring.lasting();
+        String file = place.file().toString();
+        String fresh = folder.resolve(restoring.name("new")).toString();
+        String old = folder.resolve(restoring.name("old")).toString();
+        place.tool("chown", "--reference=" + file, fresh).text(lasting, "");
+        place.tool("chmod", "--reference=" + file, fresh).text(lasting, "");
+        place.tool("sync", fresh).text(lasting, "");
+        // The old file's logs would be played into the new one.
+        List<String> logs =
+                Stream.of(WAL, "-shm", "-journal")
+                        .filter(log -> Files.exists(Path.of(file + log)))
+                        .toList();
+        for (String log : logs) {
+            place.tool("mv", "-T", file + log, old + log).text(lasting, "");
+            restoring.unlessDone(
+                    old + log,
+                    _ -> place.tool("mv", "-T", old + log, file + log).text(lasting, ""));
+        }
+        place.tool("mv", "-T", fresh, file).text(lasting, "");
+        restoring.done();
+        logs.forEach(log ->
+                restoring.atEnd(
+                        old + log, _ -> place.tool("rm", "-f", old + log).text(lasting, "")));
+        place.tool("sync", folder.toString()).text(lasting, "");
+    }
+
+    /**
+     * A warning only: the backup of a damaged database may be all that is left, and the check lacks the application's functions.
+     * Constraints are left out: in spite of {@code -safe}, one can call the shell's {@code edit} and {@code writefile}.
+     */
+    private static void check(Program opened, JobMonitor monitor) throws IOException {
+        String said;
+        try {
+            said =
+                    opened.text(
+                                    monitor,
+                                    WARY
+                                            + "PRAGMA ignore_check_constraints = ON; PRAGMA quick_check(1);\n")
+                            .replaceFirst("^\\d+\n", "");
+        } catch (JobFailed e) {
+            said = String.valueOf(e.getMessage());
+        }
+        if (!said.equals("ok")) {
+            monitor.warn(
+                    "The database is as it was backed up, but does not pass quick_check: " + said);
+        }
+    }
+}

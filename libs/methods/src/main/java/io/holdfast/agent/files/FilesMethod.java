@@ -1,0 +1,295 @@
+package io.holdfast.agent.files;
+
+import io.holdfast.agent.method.Method;
+import io.holdfast.agent.method.Parameters;
+import io.holdfast.agent.proto.v1.BackupOrder;
+import io.holdfast.agent.proto.v1.Outcome;
+import io.holdfast.agent.proto.v1.RestoreOrder;
+import io.holdfast.standard.Identifier;
+import io.holdfast.standard.Overwrite;
+import io.holdfast.transport.wire.Errors;
+import io.holdfast.transport.wire.Wire;
+import java.io.File;
+import java.nio.charset.StandardCharsets;
+import java.nio.file.Path;
+import java.time.InstantSource;
+import java.util.List;
+import java.util.Locale;
+import java.util.UUID;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
+
+/**
+ * The method for files and folders. Makes an order into a {@link BackupJob}, a {@link RestoreJob} or a {@link
+ * RestorePreview}, and the job's result into an outcome.
+ */
+public final class FilesMethod implements Method {
+    private static final String ONE_FILE_SYSTEM = "one-file-system";
+
+    /** For a restore from a rescue system, whose users are not those of the disk that it fills. */
+    private static final String NUMERIC_OWNERS = "numeric-owners";
+
+    private static final String UNPRIVILEGED = "unprivileged";
+
+    /** A path in the input's location, to which the backup keeps; may come several times. */
+    private static final String SOURCE = "source";
+
+    private final String version;
+    private final Path cacheFolder;
+    private final int workers;
+    private final InstantSource clock;
+
+    /**
+     * The method of one agent.
+     *
+     * @param cacheFolder for what is known of unchanged files; it must exist
+     * @param workers threads of a job
+     */
+    public FilesMethod(String version, Path cacheFolder, int workers, InstantSource clock) {
+        this.version = version;
+        this.cacheFolder = cacheFolder;
+        this.workers = workers;
+        this.clock = clock;
+    }
+
+    @Override
+    public String name() {
+        return "files";
+    }
+
+    @Override
+    public String version() {
+        return version;
+    }
+
+    @Override
+    public Parameters sourceParameters() {
+        return new Parameters(List.of(ONE_FILE_SYSTEM), List.of(SOURCE));
+    }
+
+    @Override
+    public Parameters targetParameters() {
+        // Of all but numeric-owners and unprivileged, a node also fills the order's fields; copy
+        // and program are for Copies.
+        return new Parameters(
+                List.of("overwrite", "dry-run", NUMERIC_OWNERS, UNPRIVILEGED),
+                List.of("overwrite", "from", "include", "without", "copy", "program"));
+    }
+
+    @Override
+    public Transfer source(Backup backup) {
+        BackupJob.Spec spec = spec(backup);
+        return (storage, monitor) ->
+                outcome(new BackupJob(spec, backup.keys(), storage, monitor, clock).run());
+    }
+
+    /** What a backup is to read. Refuses an order that is wrong. */
+    BackupJob.Spec spec(Backup backup) {
+        UUID id = backup.piece().job();
+        Identifier input = backup.input();
+        BackupOrder what = backup.order();
+        if (!input.location().startsWith("/")) {
+            throw Errors.refused(
+                    "Refused input " + input + ": its location is not an absolute path",
+                    "Correct the client's source path");
+        }
+        FileScanner.Rules rules =
+                new FileScanner.Rules(
+                        what.getExcludeList(),
+                        input.has(ONE_FILE_SYSTEM),
+                        what.getExcludeCaches(),
+                        what.getExcludeLarger());
+        try {
+            new FileScanner(rules).excludesAnything();
+        } catch (IllegalArgumentException e) {
+            throw Errors.refused(
+                    "Refused job " + id + ": " + e.getMessage(), "Correct the pattern");
+        }
+        return new BackupJob.Spec(
+                id,
+                backup.epoch().encoded(),
+                backup.piece().record(),
+                input.location().getBytes(StandardCharsets.UTF_8),
+                backup.incremental(),
+                backup.piece().chunking(),
+                sources(input),
+                rules,
+                what.getMountedList(),
+                cacheFolder,
+                workers,
+                backup.piece().beside());
+    }
+
+    /** As paths below the input's location. */
+    private static List<String> sources(Identifier input) {
+        String location = input.location();
+        String folder = location.endsWith("/") ? location : location + "/";
+        return input.params().stream()
+                .filter(Identifier.Param.KeyValue.class::isInstance)
+                .map(Identifier.Param::value)
+                .map(source -> {
+                    if (!source.startsWith(folder) || source.length() == folder.length()) {
+                        throw Errors.refused(
+                                "Refused source '" + source + "': it is not in " + location,
+                                "Correct the client's sources");
+                    }
+                    return source.substring(folder.length());
+                })
+                .toList();
+    }
+
+    @Override
+    public Transfer target(Restore restore) {
+        UUID id = restore.job();
+        Identifier output = restore.output();
+        RestoreOrder what = restore.order();
+        String target = what.getTarget().isEmpty() ? output.location() : what.getTarget();
+        if (!output.location().isEmpty() && !target.equals(output.location())) {
+            throw Errors.refused(
+                    "Refused job "
+                            + id
+                            + ": its target "
+                            + target
+                            + " is not the location of its output "
+                            + output,
+                    "Correct the order");
+        }
+        if (!target.startsWith("/") || target.indexOf('\0') >= 0) {
+            throw Errors.refused(
+                    "Refused target '" + target + "': it is not an absolute path",
+                    "Name an absolute path");
+        }
+        RestoreJob.Spec spec =
+                new RestoreJob.Spec(
+                        id,
+                        restore.piece(),
+                        restore.header(),
+                        target.getBytes(StandardCharsets.UTF_8),
+                        what.getFrom(),
+                        what.getIncludeList(),
+                        overwrite(what),
+                        output.has(NUMERIC_OWNERS),
+                        output.has(UNPRIVILEGED),
+                        isForeign(what),
+                        workers);
+        return (storage, monitor) -> {
+            // The folder for owners' copies is an administrator's choice, and nothing else is
+            // restored above it.
+            if (spec.foreign() && output.param("copy").isEmpty()) {
+                TargetRoute.requireDirect(spec.target());
+            }
+            if (what.getDryRun()) {
+                RestorePreview.Result seen =
+                        new RestorePreview(spec, restore.key(), storage, monitor).run();
+                return withCautions(outcome(seen, target), what, seen.privileged(), seen.detour());
+            }
+            if (what.hasGrant()) {
+                Spare.keep(target, monitor);
+            }
+            RestoreJob.Result done = new RestoreJob(spec, restore.key(), storage, monitor).run();
+            return withCautions(outcome(done), what, done.privileged(), done.detour());
+        };
+    }
+
+    private static boolean isForeign(RestoreOrder order) {
+        return order.hasGrant() || order.getRevoked() || order.getElsewhere();
+    }
+
+    /** Adds what the operator should know to the message. It is no warning: the restore is as it was ordered. */
+    private static Outcome.Builder withCautions(
+            Outcome.Builder outcome, RestoreOrder order, Privileged privileged, String detour) {
+        return outcome.setMessage(
+                Stream.of(
+                                outcome.getMessage(),
+                                isForeign(order) ? privileged.caution() : "",
+                                detour)
+                        .filter(sentence -> !sentence.isEmpty())
+                        .collect(Collectors.joining(". ")));
+    }
+
+    private static Overwrite overwrite(RestoreOrder what) {
+        if (what.getOverwrite() == RestoreOrder.Overwrite.UNRECOGNIZED) {
+            throw Errors.refused(
+                    "This agent does not know what the restore is to overwrite",
+                    "Install its newest version");
+        }
+        return Overwrite.valueOf(what.getOverwrite().name());
+    }
+
+    static Outcome.Builder outcome(BackupJob.Result result) {
+        Outcome.Builder outcome =
+                Outcome.newBuilder()
+                        .setState(Outcome.State.COMPLETED)
+                        .setPieceHeader(Wire.bytes(result.pieceHeader()))
+                        .setRoot(Wire.bytes(result.root()))
+                        .setSourceBytes(result.sourceBytes())
+                        .setFilesTotal(result.files())
+                        .setFilesUnchanged(result.unchanged())
+                        .setLeftOut(result.leftOut())
+                        .addAllSourceFiles(result.sourceFiles())
+                        .addAllMounted(result.mounted())
+                        .addAllUnmounted(result.unmounted())
+                        .addAllHalfRestored(result.halfRestored())
+                        .setWarnings(result.warnings());
+        if (result.warnings() > 0) {
+            outcome.setState(Outcome.State.COMPLETED_WITH_WARNINGS)
+                    .setMessage(
+                            result.warnings()
+                                    + (result.warnings() == 1 ? " warning" : " warnings")
+                                    + "; the job's log names each file");
+        }
+        return outcome;
+    }
+
+    /** A sentence about the disk that a target is on, or would be made on; empty when that is unknown. */
+    private static String room(String target) {
+        for (File at = new File(target); at != null; at = at.getParentFile()) {
+            if (at.getTotalSpace() > 0) {
+                return String.format(
+                        Locale.ROOT, ". %,d bytes are free there", at.getUsableSpace());
+            }
+        }
+        return "";
+    }
+
+    private static Outcome.Builder outcome(RestorePreview.Result result, String target) {
+        return Outcome.newBuilder()
+                .setState(result.errors() > 0 ? Outcome.State.FAILED : Outcome.State.COMPLETED)
+                .setMessage(
+                        result.text()
+                                + room(target)
+                                + (result.errors() > 0
+                                        ? ". " + result.errors() + " could not; the log names each"
+                                        : ""))
+                .setFilesTotal(result.created() + result.replaced())
+                .setFilesUnchanged(result.kept());
+    }
+
+    private static Outcome.Builder outcome(RestoreJob.Result result) {
+        Outcome.Builder outcome =
+                Outcome.newBuilder()
+                        .setState(Outcome.State.COMPLETED)
+                        .setFilesUnchanged(result.kept())
+                        .setSourceBytes(result.bytes())
+                        .setFilesTotal(result.files())
+                        .setWarnings(result.warnings())
+                        .setFirstByteMillis(result.firstByteMillis());
+        if (result.errors() > 0) {
+            return outcome.setState(Outcome.State.FAILED)
+                    .setMessage(
+                            result.errors()
+                                    + (result.errors() == 1 ? " path was" : " paths were")
+                                    + " not restored, or not whole; the job's log names each. "
+                                    + result.files()
+                                    + " files are restored. No file was replaced by an incomplete one. Remove the cause and restore those paths again, or take them from another backup");
+        }
+        if (result.warnings() > 0) {
+            return outcome.setState(Outcome.State.COMPLETED_WITH_WARNINGS)
+                    .setMessage(
+                            result.warnings()
+                                    + (result.warnings() == 1 ? " warning" : " warnings")
+                                    + " in the job's log");
+        }
+        return outcome;
+    }
+}

@@ -1,0 +1,240 @@
+package io.holdfast.agent.files;
+
+import io.holdfast.agent.MethodHost;
+import io.holdfast.agent.method.Method;
+import io.holdfast.agent.method.Parameters;
+import io.holdfast.agent.piece.JobMonitor;
+import io.holdfast.agent.piece.JobStorage;
+import io.holdfast.agent.proto.v1.Outcome;
+import io.holdfast.standard.Identifier;
+import io.holdfast.standard.Identifier.Param;
+import io.holdfast.standard.Source;
+import io.holdfast.transport.wire.Errors;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.List;
+import java.util.Objects;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * A method for files that also reaches those on a {@link Volume}. Any other identifier goes to the plain method unchanged.
+ *
+ * <table>
+ * <caption>What names a volume</caption>
+ * <tr><td>{@code READ:device:fc0?/xyz}</td><td>{@code /xyz} of the file system on a device</td></tr>
+ * <tr><td>{@code READ:IP:10.10.11.99?/xyz}</td><td>{@code /xyz} of another system: this agent is its proxy</td></tr>
+ * <tr><td>{@code READ:snap,10.10.11.99,Disk1?/SN/.snap1}</td><td>a snapshot that the other system puts there for this job</td></tr>
+ * </table>
+ */
+public final class VolumeMethod implements Method {
+    private static final List<String> KEYS = List.of("IP", "device");
+
+    private final Method plain;
+    private final FilesMethod files;
+    private final Path home;
+
+    /**
+     * @param plain the method for the client's own files, or for their snapshots
+     * @param home the agent's folder
+     */
+    public VolumeMethod(Method plain, FilesMethod files, Path home) {
+        this.plain = plain;
+        this.files = files;
+        this.home = home;
+    }
+
+    /** The method {@code files}, as an agent makes the class of its package. */
+    public VolumeMethod(MethodHost host) {
+        FilesMethod own =
+                new FilesMethod(
+                        host.version(),
+                        host.dataDir().resolve("cache"),
+                        host.workers(),
+                        host.clock());
+        this.plain = own;
+        this.files = own;
+        this.home = host.dataDir();
+    }
+
+    /** Undoes, in the background, what an agent that was killed has left of its volumes. */
+    public static void clearLeftovers(Path home) {
+        if (Files.exists(home.resolve("volumes"))) {
+            Thread.ofVirtual().name("volumes").start(() -> Volume.clearLeftovers(home));
+        }
+    }
+
+    @Override
+    public String name() {
+        return plain.name();
+    }
+
+    @Override
+    public String version() {
+        return plain.version();
+    }
+
+    private boolean snaps() {
+        return name().equals(Source.SNAP);
+    }
+
+    @Override
+    public Parameters sourceParameters() {
+        return snaps() ? Parameters.ANY : plain.sourceParameters().and(List.of(), KEYS);
+    }
+
+    @Override
+    public Parameters targetParameters() {
+        return snaps() ? plain.targetParameters() : plain.targetParameters().and(List.of(), KEYS);
+    }
+
+    @Override
+    public Transfer source(Backup backup) {
+        Identifier input = backup.input();
+        String volume = volume(input, files.sourceParameters());
+        if (volume.isEmpty()) {
+            return plain.source(backup);
+        }
+        Reading reading = new Reading(volume, backup);
+        return snaps() ? reading : whole(reading);
+    }
+
+    @Override
+    public Transfer target(Restore restore) {
+        String name = snaps() ? "" : volume(restore.output(), files.targetParameters());
+        if (name.isEmpty()) {
+            return plain.target(restore);
+        }
+        return (storage, monitor) -> {
+            Volume volume = Volume.named(home, name);
+            Identifier output = mounted(restore.output(), volume, files.targetParameters());
+            try (Volume.Turn turn = volume.take(monitor)) {
+                turn.mount(!restore.order().getDryRun());
+                return files.target(
+                                new Restore(
+                                        output,
+                                        restore.job(),
+                                        restore.piece(),
+                                        restore.header(),
+                                        restore.key(),
+                                        restore.order().toBuilder()
+                                                .setTarget(output.location())
+                                                .build()))
+                        .run(storage, monitor);
+            }
+        };
+    }
+
+    /** The name of the volume, as {@code HOST/DISK}; empty for the client's own files. */
+    private String volume(Identifier identifier, Parameters ofFiles) {
+        List<Param> naming =
+                identifier.params().stream()
+                        .filter(param ->
+                                !ofFiles.takes(param)
+                                        && !param.equals(Identifier.positional(name())))
+                        .toList();
+        if (naming.isEmpty()) {
+            return "";
+        }
+        boolean known =
+                naming.size() <= 2
+                        && Source.of(identifier).isPresent()
+                        && naming.stream()
+                                .allMatch(p ->
+                                        !(p instanceof Param.KeyValue(String key, _))
+                                                || KEYS.contains(key));
+        String location = identifier.location();
+        // The place of a snapshot is an argument of a program.
+        if (!known
+                || !location.matches(snaps() ? "(/[\\w.@+-]+)+" : "/[^\\x00]*")
+                || (location + "/").contains("/../")) {
+            throw Errors.refused(
+                    "Refused " + identifier + ": it names no folder of a volume",
+                    "Write READ:device:NAME?/FOLDER, READ:IP:HOST?/FOLDER or READ:snap,HOST,DISK?/FOLDER");
+        }
+        return Stream.concat(
+                        identifier.param("IP").stream(),
+                        naming.stream().filter(p -> !isHost(p)).map(Param::value))
+                .collect(Collectors.joining("/"));
+    }
+
+    private static boolean isHost(Param param) {
+        return param instanceof Param.KeyValue(String key, _) && key.equals("IP");
+    }
+
+    /** The same files, where this agent has them while the volume is mounted. */
+    private static Identifier mounted(Identifier identifier, Volume volume, Parameters ofFiles) {
+        return new Identifier(
+                identifier.endpoint(),
+                identifier.method(),
+                identifier.params().stream().filter(ofFiles::takes).toList(),
+                volume.mountPoint() + identifier.location());
+    }
+
+    /** Without a snapshot, the client's hooks enclose all of the reading. */
+    private static Transfer whole(Reading reading) {
+        return (storage, monitor) -> {
+            reading.take(monitor);
+            try (AutoRemoved _ = reading::remove) {
+                return reading.run(storage, monitor);
+            }
+        };
+    }
+
+    private interface AutoRemoved extends AutoCloseable {
+        @Override
+        void close() throws IOException;
+    }
+
+    /** One backup. */
+    private final class Reading implements FromSnapshot {
+        private final String name;
+        private final Backup backup;
+        private @Nullable Volume volume;
+        private Volume.@Nullable Turn turn;
+
+        Reading(String name, Backup backup) {
+            this.name = name;
+            this.backup = backup;
+        }
+
+        @Override
+        public void take(JobMonitor monitor) throws IOException {
+            volume = Volume.named(home, name);
+            turn = volume.take(monitor);
+            if (snaps()) {
+                turn.snap(backup.input().location());
+            }
+        }
+
+        @Override
+        public Outcome.Builder run(JobStorage storage, JobMonitor monitor) throws IOException {
+            Objects.requireNonNull(turn).mount(false);
+            Identifier input =
+                    mounted(
+                            backup.input(),
+                            Objects.requireNonNull(volume),
+                            files.sourceParameters());
+            return files.source(
+                            new Backup(
+                                    input,
+                                    backup.piece(),
+                                    backup.keys(),
+                                    backup.incremental(),
+                                    backup.epoch(),
+                                    backup.order()))
+                    .run(storage, monitor)
+                    .clearMounted() // these are places of this agent, and of no source
+                    .clearHalfRestored();
+        }
+
+        @Override
+        public void remove() throws IOException {
+            if (turn != null) {
+                turn.close();
+            }
+        }
+    }
+}

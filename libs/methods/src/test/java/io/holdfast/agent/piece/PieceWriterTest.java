@@ -1,0 +1,122 @@
+package io.holdfast.agent.piece;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import io.holdfast.agent.service.TestKeys;
+import io.holdfast.agent.service.TestTree;
+import io.holdfast.chunk.ChunkId;
+import io.holdfast.chunk.ClientKeys;
+import io.holdfast.standard.CatalogRecord;
+import io.holdfast.standard.Chunking;
+import java.io.ByteArrayInputStream;
+import java.io.IOException;
+import java.io.InputStream;
+import java.io.SequenceInputStream;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.UUID;
+import java.util.concurrent.CancellationException;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+
+/** Pieces that are made without any file. */
+@Tag("slow")
+class PieceWriterTest {
+    private final UUID client = UUID.randomUUID();
+    private final ClientKeys keys = TestKeys.of(client);
+    private final FakeStorage storage = new FakeStorage().begin(client);
+    private final JobMonitor monitor = new JobMonitor((level, path, text) -> {});
+    private final List<ChunkId> noted = new ArrayList<>();
+
+    @Test
+    void aStreamComesBackAsItWas() throws Exception {
+        for (int size : new int[] {0, 5, 9 << 20}) {
+            byte[] dump = TestTree.random(size, size);
+            var piece = (PieceWriter.Committed) write(new ByteArrayInputStream(dump));
+            assertThat(piece.bytes()).isEqualTo(size);
+            assertThat(Dump.read(storage, header -> header.open(keys), piece.header()))
+                    .isEqualTo(dump);
+        }
+    }
+
+    @Test
+    void aStreamThatBreaksMakesNoPiece() {
+        InputStream broken =
+                endingWith(
+                        100,
+                        () -> {
+                            throw new IOException("the database went away");
+                        });
+        assertThatThrownBy(() -> write(broken)).hasMessageContaining("the database went away");
+        assertThat(storage.commits).isZero();
+    }
+
+    @Test
+    void aCancelledStreamIsNotSentAgain() throws Exception {
+        int size = 32 << 20;
+        assertThatThrownBy(() -> write(endingWith(size, monitor::cancel)))
+                .isInstanceOf(CancellationException.class);
+        assertThat(noted).containsExactly(monitor.partPiece().orElseThrow());
+
+        assertThat(storage.begin(client).knows(noted)).hasSize(1);
+        JobMonitor again = new JobMonitor((level, path, text) -> {});
+        assertThat(writer(again).write(new Dump(endingWith(size, () -> {}))))
+                .isInstanceOf(PieceWriter.Committed.class);
+        assertThat(again.bytesRead()).isEqualTo(size);
+        assertThat(again.progress().getBytesNew()).isLessThan(size);
+    }
+
+    @Test
+    void whatWasSentOfABatchIsKept() throws Exception {
+        storage.beforePut = monitor::cancel;
+        assertThatThrownBy(() -> write(endingWith(4 << 20, () -> {})))
+                .isInstanceOf(CancellationException.class);
+        assertThat(monitor.partPiece()).isPresent();
+        assertThat(storage.begin(client).knows(noted)).hasSize(1);
+    }
+
+    private static InputStream endingWith(int size, FakeStorage.Step end) {
+        return new SequenceInputStream(
+                new ByteArrayInputStream(TestTree.random(1, size)),
+                new InputStream() {
+                    @Override
+                    public int read() throws IOException {
+                        try {
+                            end.run();
+                            return -1;
+                        } catch (Exception e) {
+                            throw new IOException(e);
+                        }
+                    }
+                });
+    }
+
+    private PieceWriter.Result write(InputStream in) throws IOException {
+        return writer(monitor).write(new Dump(in));
+    }
+
+    private PieceWriter writer(JobMonitor with) {
+        CatalogRecord record =
+                new CatalogRecord(
+                        UUID.randomUUID(),
+                        client,
+                        "db1",
+                        "orders",
+                        "dump/full",
+                        "o",
+                        "127.0.0.1:1?READ?/x",
+                        1,
+                        2,
+                        0,
+                        "main",
+                        Map.of());
+        return new PieceWriter(
+                new PieceWriter.Spec(UUID.randomUUID(), record, Chunking.DEFAULT),
+                keys,
+                storage,
+                with,
+                unsent -> noted::add);
+    }
+}

@@ -1,0 +1,62 @@
+package io.holdfast.storage.client;
+
+import java.util.concurrent.ArrayBlockingQueue;
+import java.util.concurrent.atomic.AtomicLong;
+import org.jspecify.annotations.Nullable;
+
+/** A bounded pool of byte arrays of at least 1 MiB. Thread-safe; never blocks. */
+public final class BufferPool {
+    static final byte[] EMPTY = new byte[0];
+    private static final int SMALLEST = 1 << 20;
+
+    /** Less is not worth one of them: a request that is refused gives none back. */
+    private static final int WORTH_BYTES = SMALLEST / 4;
+
+    /** Kept in all: how large a buffer is, an agent decides. */
+    private static final long MOST_BYTES = 64 << 20;
+
+    private final AtomicLong kept = new AtomicLong();
+    private final ArrayBlockingQueue<byte[]> free;
+
+    public BufferPool(int buffers) {
+        this.free = new ArrayBlockingQueue<>(buffers);
+    }
+
+    /** An array of at least {@code length} bytes, with anything in it. */
+    byte[] take(int length) {
+        if (length < WORTH_BYTES) {
+            return new byte[length];
+        }
+        byte[] buffer = next();
+        if (buffer != null && buffer.length >= length) {
+            return buffer;
+        }
+        return new byte[Math.max(SMALLEST, length + (length >> 3))];
+    }
+
+    private byte @Nullable [] next() {
+        byte[] buffer = free.poll();
+        kept.addAndGet(buffer == null ? 0 : -buffer.length);
+        return buffer;
+    }
+
+    /** Lets go of those that nobody uses now. */
+    public void clear() {
+        for (int left = free.size(); left > 0; left--) {
+            var _ = next();
+        }
+    }
+
+    /** Kept for later, in bytes. */
+    public long bytes() {
+        return kept.get();
+    }
+
+    /** Takes it back; the giver must not use it any more. */
+    void give(byte[] buffer) {
+        if (buffer.length >= SMALLEST
+                && (kept.addAndGet(buffer.length) > MOST_BYTES || !free.offer(buffer))) {
+            kept.addAndGet(-buffer.length); // enough of them
+        }
+    }
+}

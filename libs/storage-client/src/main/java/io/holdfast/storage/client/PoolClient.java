@@ -1,0 +1,342 @@
+package io.holdfast.storage.client;
+
+import com.google.common.math.LongMath;
+import com.google.protobuf.ByteString;
+import io.holdfast.agent.proto.v1.CommitPieceReply;
+import io.holdfast.agent.proto.v1.CommitPieceRequest;
+import io.holdfast.agent.proto.v1.OpenSessionRequest;
+import io.holdfast.agent.proto.v1.Ticket;
+import io.holdfast.chunk.ChunkId;
+import io.holdfast.chunk.Frame;
+import io.holdfast.chunk.LogPosition;
+import io.holdfast.standard.PoolMap;
+import io.holdfast.transport.wire.RemoteException;
+import io.holdfast.transport.wire.Wire;
+import java.io.IOException;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.BitSet;
+import java.util.Collection;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Optional;
+import java.util.UUID;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.function.Function;
+import java.util.stream.Collectors;
+import java.util.stream.IntStream;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * A pool, as one storage to whoever sends or reads. Chunks go straight to their owners, nodes to every member. A member that
+ * does not answer is left out for the rest of the session, and others stand in: what was sent to it, a commit names as
+ * missing.
+ */
+public final class PoolClient implements Storage {
+    private static final Logger log = LoggerFactory.getLogger(PoolClient.class);
+
+    private static final int PROOFS_AT_ONCE = 4;
+
+    private final PoolMap map;
+    private final Map<String, StorageClient> members = new HashMap<>();
+    private final Function<List<UUID>, UUID> identity;
+    private final Map<StorageSession, PoolSession> sessions = new ConcurrentHashMap<>();
+
+    /** A pool whose incarnation is that of its first member that answers. */
+    public PoolClient(PoolMap map, Function<PoolMap.Member, StorageClient> dial) {
+        this(map, dial, List::getFirst);
+    }
+
+    /** @param identity the pool's incarnation, from those of the members that answer */
+    public PoolClient(
+            PoolMap map,
+            Function<PoolMap.Member, StorageClient> dial,
+            Function<List<UUID>, UUID> identity) {
+        this.map = map;
+        this.identity = identity;
+        map.members().forEach(member -> members.put(member.node(), dial.apply(member)));
+    }
+
+    private StorageClient member(String node) {
+        return Objects.requireNonNull(members.get(node));
+    }
+
+    private PoolSession pool(StorageSession session) {
+        return Objects.requireNonNull(sessions.get(session), "the session is closed");
+    }
+
+    @Override
+    public StorageSession openSession(
+            UUID job, String identifier, OpenSessionRequest.Purpose purpose, Ticket ticket)
+            throws RemoteException {
+        String text = map.print();
+        Answers<StorageSession> opened =
+                Answers.of(
+                                map.nodes(),
+                                Answers.PROMPT,
+                                node ->
+                                        member(node)
+                                                .openSession(
+                                                        job, identifier, purpose, ticket, text))
+                        .requireOne();
+        StorageSession session =
+                new StorageSession(
+                        UUID.randomUUID(),
+                        identity.apply(
+                                opened.given().values().stream()
+                                        .map(StorageSession::storeIncarnation)
+                                        .toList()));
+        sessions.put(session, new PoolSession(map, opened.given()));
+        for (Map.Entry<String, RemoteException> failed : opened.failed().entrySet()) {
+            if (failed.getValue() instanceof RemoteException.Refused refused && refused.stale()) {
+                closeSession(session);
+                throw refused;
+            }
+            log.debug(
+                    "Goes on without storage {} of the pool: {}",
+                    failed.getKey(),
+                    failed.getValue().getMessage());
+        }
+        return session;
+    }
+
+    @Override
+    public BitSet know(StorageSession session, List<ChunkId> pieces) throws RemoteException {
+        PoolSession pool = pool(session);
+        while (true) {
+            Answers<BitSet> known =
+                    Answers.of(
+                            pool.present(),
+                            Answers.PATIENT,
+                            node -> member(node).know(pool.at(node), pieces, pool.absent()));
+            if (pool.hasAll(known)) {
+                BitSet all = new BitSet();
+                all.set(0, pieces.size());
+                known.given().values().forEach(all::and);
+                return all;
+            }
+        }
+    }
+
+    /** Asks each owner; and for what turns out to be a node or a piece, everybody. */
+    @Override
+    public BitSet missing(StorageSession session, List<ChunkId> ids) throws RemoteException {
+        PoolSession pool = pool(session);
+        while (true) {
+            BitSet missing = new BitSet();
+            BitSet shared = new BitSet();
+            Map<String, List<Integer>> owned =
+                    IntStream.range(0, ids.size())
+                            .boxed()
+                            .collect(Collectors.groupingBy(i -> pool.owner(ids.get(i))));
+            if (!ask(pool, ids, owned, missing, shared)) {
+                continue;
+            }
+            Map<String, List<Integer>> again = new HashMap<>();
+            if (!shared.isEmpty()) {
+                List<Integer> places = shared.stream().boxed().toList();
+                pool.present().forEach(node -> again.put(node, places));
+            }
+            if (ask(pool, ids, again, missing, new BitSet())) {
+                return missing;
+            }
+        }
+    }
+
+    private record Had(BitSet missing, BitSet shared) {}
+
+    /** Asks each member for the ids at some places. @return false when one has gone */
+    private boolean ask(
+            PoolSession pool,
+            List<ChunkId> ids,
+            Map<String, List<Integer>> places,
+            BitSet missing,
+            BitSet shared)
+            throws RemoteException {
+        Answers<Had> answers =
+                Answers.of(
+                        places.keySet(),
+                        Answers.PATIENT,
+                        node -> {
+                            BitSet kinds = new BitSet();
+                            List<ChunkId> own =
+                                    places.getOrDefault(node, List.of()).stream()
+                                            .map(ids::get)
+                                            .toList();
+                            return new Had(member(node).missing(pool.at(node), own, kinds), kinds);
+                        });
+        answers.given()
+                .forEach((node, had) -> {
+                    List<Integer> own = places.getOrDefault(node, List.of());
+                    had.missing().stream().forEach(i -> missing.set(own.get(i)));
+                    had.shared().stream().forEach(i -> shared.set(own.get(i)));
+                });
+        return pool.hasAll(answers);
+    }
+
+    @Override
+    public StorageClient.PutStream put(StorageSession session) {
+        PoolSession pool = pool(session);
+        return new PoolPut(pool, node -> member(node).put(pool.at(node)));
+    }
+
+    @Override
+    public CommitResult commitPiece(StorageSession session, byte[] frame) throws RemoteException {
+        return commit(pool(session), frame, false, true);
+    }
+
+    /**
+     * As {@link #commitPiece}, in a session that carries the frames of many clients. It fails where the member that is asked does
+     * not answer, and does not leave that one out: the piece's client may have made a proof that outlasts the call.
+     */
+    public CommitResult commitBeside(StorageSession session, byte[] frame) throws RemoteException {
+        return commit(pool(session), frame, false, false);
+    }
+
+    private CommitResult commit(PoolSession pool, byte[] frame, boolean proveOnly, boolean goesOn)
+            throws RemoteException {
+        ChunkId id = Frame.id(frame);
+        while (true) {
+            List<String> present = pool.present();
+            String first = pool.owner(id);
+            CommitPieceRequest.Builder request =
+                    CommitPieceRequest.newBuilder()
+                            .setFrame(ByteString.copyFrom(frame))
+                            .setProveOnly(proveOnly);
+            present.forEach(node -> request.putMembers(node, Wire.bytes(pool.at(node).id())));
+            CommitPieceReply reply;
+            try {
+                reply = member(first).commit(pool.at(first), request);
+            } catch (RemoteException e) {
+                if (!goesOn) {
+                    throw e;
+                }
+                pool.leaveOut(first, e);
+                continue;
+            }
+            if (reply.getSilentCount() == 0) {
+                return StorageClient.result(reply);
+            }
+            for (String node : reply.getSilentList()) {
+                if (!present.contains(node)) {
+                    throw new RemoteException.Unknown("The storage's answer is malformed", null);
+                }
+                pool.leaveOut(
+                        node,
+                        new RemoteException.Unknown(
+                                "Storage " + node + " has not answered storage " + first, null));
+            }
+        }
+    }
+
+    @Override
+    public void read(StorageSession session, Iterable<ChunkId> ids, FrameSink sink)
+            throws IOException {
+        List<ChunkId> all = new ArrayList<>();
+        ids.forEach(all::add);
+        new PoolRead(pool(session), this::member).run(all, sink);
+    }
+
+    /** A member that does not hear this ends the session itself, once it has been idle for long. */
+    @Override
+    public void closeSession(StorageSession session) throws RemoteException {
+        PoolSession pool = sessions.remove(session);
+        if (pool != null) {
+            var _ =
+                    Answers.of(
+                                    pool.opened(),
+                                    Duration.ofSeconds(2),
+                                    node -> {
+                                        member(node).closeSession(pool.at(node));
+                                        return node;
+                                    })
+                            .requireOne();
+        }
+    }
+
+    /** Has it proved anew, by the members that answer now. */
+    @Override
+    public boolean holds(UUID operation, ChunkId piece) throws RemoteException {
+        Optional<StoredPiece> found =
+                ask(piece).given().values().stream().flatMap(Optional::stream).findFirst();
+        if (found.isEmpty()) {
+            return false;
+        }
+        StorageSession session = replicate(operation);
+        try {
+            return commit(pool(session), found.get().header().frame(), true, true).committed();
+        } finally {
+            closeSession(session);
+        }
+    }
+
+    @Override
+    public boolean keeps(UUID operation, ChunkId piece) throws RemoteException {
+        return ask(piece).given().values().stream().anyMatch(Optional::isPresent);
+    }
+
+    /** Some side by side: each takes a walk of its manifest. */
+    @Override
+    public BitSet lacks(UUID operation, List<ChunkId> pieces) throws RemoteException {
+        BitSet lacking = new BitSet();
+        for (int from = 0; from < pieces.size(); from += PROOFS_AT_ONCE) {
+            List<String> places =
+                    IntStream.range(from, Math.min(pieces.size(), from + PROOFS_AT_ONCE))
+                            .mapToObj(Integer::toString)
+                            .toList();
+            Answers<Boolean> held =
+                    Answers.of(
+                                    places,
+                                    Answers.PATIENT,
+                                    place -> holds(operation, pieces.get(Integer.parseInt(place))))
+                            .requireOne();
+            // One that is not known to be there is asked for again.
+            places.forEach(place ->
+                    lacking.set(Integer.parseInt(place), !held.given().getOrDefault(place, false)));
+        }
+        return lacking;
+    }
+
+    /** No member keeps a piece before all have proved their shares, so one that has it is enough. */
+    @Override
+    public Optional<StoredPiece> piece(ChunkId header) throws RemoteException {
+        Answers<Optional<StoredPiece>> answers = ask(header);
+        Optional<StoredPiece> found =
+                answers.given().values().stream().flatMap(Optional::stream).findFirst();
+        if (found.isEmpty() && !answers.failed().isEmpty()) {
+            throw answers.failed().values().iterator().next();
+        }
+        return found;
+    }
+
+    private Answers<Optional<StoredPiece>> ask(ChunkId header) throws RemoteException {
+        return Answers.of(map.nodes(), Answers.PROMPT, node -> member(node).piece(header))
+                .requireOne();
+    }
+
+    /** The sums over those that answer. Each is sent about as much, so each counts with the smallest disk and the least room. */
+    @Override
+    public StoreStatus status() throws RemoteException {
+        Collection<StoreStatus> all =
+                Answers.of(map.nodes(), Answers.PROMPT, node -> member(node).status())
+                        .requireOne()
+                        .given()
+                        .values();
+        return new StoreStatus(
+                identity.apply(all.stream().map(StoreStatus::incarnation).toList()),
+                all.stream().mapToLong(StoreStatus::frames).sum(),
+                all.stream().mapToLong(StoreStatus::frameBytes).sum(),
+                all.stream().mapToLong(StoreStatus::packs).sum(),
+                all.stream().mapToLong(StoreStatus::freeBytes).sum(),
+                all.stream().mapToLong(StoreStatus::diskBytes).min().orElse(0) * all.size(),
+                all.stream().mapToLong(StoreStatus::roomBytes).min().orElse(0) * all.size(),
+                LongMath.saturatedMultiply(
+                        all.stream().mapToLong(StoreStatus::freeFrames).min().orElse(0),
+                        (long) all.size()),
+                all.size(),
+                LogPosition.START);
+    }
+}

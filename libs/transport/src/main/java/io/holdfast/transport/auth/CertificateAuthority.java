@@ -1,0 +1,584 @@
+package io.holdfast.transport.auth;
+
+import io.holdfast.chunk.WrongPassphrase;
+import io.holdfast.standard.Rights;
+import io.holdfast.transport.pki.Credentials;
+import io.holdfast.transport.pki.Keys;
+import io.holdfast.transport.pki.Pem;
+import io.holdfast.transport.tls.CertifiedRights;
+import io.holdfast.transport.tls.IssuerIdentity;
+import io.holdfast.transport.tls.PeerIdentity;
+import java.io.IOException;
+import java.math.BigInteger;
+import java.nio.file.Path;
+import java.security.GeneralSecurityException;
+import java.security.KeyPair;
+import java.security.PrivateKey;
+import java.security.PublicKey;
+import java.security.SecureRandom;
+import java.security.cert.CertificateException;
+import java.security.cert.X509Certificate;
+import java.time.Duration;
+import java.time.Instant;
+import java.time.InstantSource;
+import java.util.ArrayList;
+import java.util.Date;
+import java.util.List;
+import java.util.UUID;
+import java.util.regex.Pattern;
+import java.util.stream.Stream;
+import javax.security.auth.x500.X500Principal;
+import org.bouncycastle.asn1.x509.BasicConstraints;
+import org.bouncycastle.asn1.x509.ExtendedKeyUsage;
+import org.bouncycastle.asn1.x509.Extension;
+import org.bouncycastle.asn1.x509.GeneralName;
+import org.bouncycastle.asn1.x509.GeneralNames;
+import org.bouncycastle.asn1.x509.KeyPurposeId;
+import org.bouncycastle.asn1.x509.KeyUsage;
+import org.bouncycastle.cert.CertIOException;
+import org.bouncycastle.cert.jcajce.JcaX509CertificateConverter;
+import org.bouncycastle.cert.jcajce.JcaX509ExtensionUtils;
+import org.bouncycastle.cert.jcajce.JcaX509v3CertificateBuilder;
+import org.bouncycastle.operator.OperatorCreationException;
+import org.bouncycastle.operator.jcajce.JcaContentSignerBuilder;
+
+/**
+ * An authority of a cluster. What it may certify stands in its own certificate ({@link IssuerIdentity}):
+ *
+ * <pre>
+ * root                 issuers of members; its key is sealed under the passphrase and taken away
+ *   members            nodes, storages, operators, portal, rehearsals, and the issuers of nodes; sealed, too
+ *     agents of a node recorded agents alone, so that their certificates are renewed without anybody
+ *     a deputy         one node or operator who is invited, so that he certifies keys of his own making
+ * </pre>
+ *
+ * <p>Keys are EC P-256, signatures ECDSA with SHA-256. Certificates begin five minutes early, for clocks
+ * that disagree, and never end after their issuer's. Thread-safe.
+ *
+ * <p>Needs Bouncy Castle (bcpkix) at run time.
+ */
+public final class CertificateAuthority {
+    /** By how much certificates begin early. */
+    public static final Duration EARLY = Duration.ofMinutes(5);
+
+    private static final String SEALED = "key.sealed";
+    private static final Pattern IPV4 = Pattern.compile("\\d{1,3}(\\.\\d{1,3}){3}");
+
+    private final UUID cluster;
+    private final X509Certificate root;
+    private final List<X509Certificate> chain;
+    private final PrivateKey key;
+    private final InstantSource clock;
+    private final SecureRandom random;
+
+    /** Of the operators and their deputies that it certifies. */
+    private final Rights rights;
+
+    private CertificateAuthority(
+            UUID cluster,
+            X509Certificate root,
+            List<X509Certificate> chain,
+            PrivateKey key,
+            InstantSource clock,
+            SecureRandom random) {
+        this(
+                cluster,
+                root,
+                chain,
+                key,
+                clock,
+                random,
+                chain.isEmpty() ? Rights.ADMINISTRATOR : CertifiedRights.orNone(chain.getFirst()));
+    }
+
+    private CertificateAuthority(
+            UUID cluster,
+            X509Certificate root,
+            List<X509Certificate> chain,
+            PrivateKey key,
+            InstantSource clock,
+            SecureRandom random,
+            Rights rights) {
+        this.rights = rights;
+        this.cluster = cluster;
+        this.root = root;
+        this.chain = List.copyOf(chain);
+        this.key = key;
+        this.clock = clock;
+        this.random = random;
+    }
+
+    /** A new root of a cluster. It issues only issuing authorities; keep its key offline. */
+    public static CertificateAuthority createRoot(
+            UUID cluster, Duration validity, InstantSource clock, SecureRandom random) {
+        KeyPair pair = generateKeyPair(random);
+        X500Principal name = new X500Principal("CN=root, O=holdfast " + cluster);
+        Instant now = clock.instant();
+        X509Certificate certificate =
+                sign(
+                        authority(
+                                name,
+                                name,
+                                pair.getPublic(),
+                                now.minus(EARLY),
+                                now.plus(validity),
+                                random,
+                                2,
+                                List.of()),
+                        pair.getPublic(),
+                        pair.getPublic(),
+                        pair.getPrivate());
+        return new CertificateAuthority(
+                cluster, certificate, List.of(), pair.getPrivate(), clock, random);
+    }
+
+    /**
+     * A new issuer of members under this root.
+     *
+     * @param id its name
+     * @throws IllegalStateException when this is not a root
+     */
+    public CertificateAuthority createIssuing(String id, Duration validity) {
+        if (!chain.isEmpty()) {
+            throw new IllegalStateException(
+                    "Only a root makes issuers of members; this is " + name());
+        }
+        return below(IssuerIdentity.Scope.MEMBERS, id, clock.instant().minus(EARLY), validity);
+    }
+
+    /**
+     * A new issuer of agents.
+     *
+     * @param node the one that will have it
+     * @throws IllegalStateException when this is itself one
+     */
+    public CertificateAuthority createAgentIssuer(String node, Duration validity) {
+        return createAgentIssuer(node, clock.instant().minus(EARLY), validity);
+    }
+
+    /** The same, for one that begins at a certain time: after its predecessor was revoked. */
+    public CertificateAuthority createAgentIssuer(
+            String node, Instant notBefore, Duration validity) {
+        if (issuer().getBasicConstraints() < 1) {
+            throw new IllegalStateException(
+                    "An issuer of agents makes no other; this is " + name());
+        }
+        return below(IssuerIdentity.Scope.AGENTS, node, notBefore, validity);
+    }
+
+    /**
+     * A deputy of this issuer of members for one newcomer. It bears this issuer's name, as a new key of an authority
+     * does (RFC 5280, "self-issued"), and so does not count against the length of a path.
+     *
+     * @param scope {@code NODE} or {@code OPERATOR}
+     * @param notBefore when it begins, and all that it certifies has to
+     */
+    public CertificateAuthority createDeputy(
+            IssuerIdentity.Scope scope, String id, Instant notBefore, Duration validity) {
+        if (chain.size() != 1 || !new IssuerIdentity(cluster, scope, id).isDeputy()) {
+            throw new IllegalStateException(name() + " makes no deputy of scope " + scope.word());
+        }
+        return below(scope, id, notBefore, validity);
+    }
+
+    /**
+     * This authority, writing these rights into what it certifies for operators and their deputies. Without this it gives
+     * all that it has; every peer refuses what a deputy gave beyond that.
+     */
+    public CertificateAuthority giving(Rights given) {
+        return new CertificateAuthority(cluster, root, chain, key, clock, random, given);
+    }
+
+    /** Its certificates and its open key. */
+    public Credentials credentials() {
+        return new Credentials(root, chain.isEmpty() ? List.of(root) : chain, key);
+    }
+
+    /** The authority, not a root, that {@link #credentials} came from. */
+    public static CertificateAuthority of(
+            Credentials own, InstantSource clock, SecureRandom random) {
+        return new CertificateAuthority(
+                clusterOf(own.root()), own.root(), own.chain(), own.key(), clock, random);
+    }
+
+    private CertificateAuthority below(
+            IssuerIdentity.Scope scope, String id, Instant notBefore, Duration validity) {
+        KeyPair pair = generateKeyPair(random);
+        X509Certificate certificate =
+                issuer(
+                        new IssuerIdentity(cluster, scope, id),
+                        pair.getPublic(),
+                        notBefore,
+                        notBefore.plus(EARLY).plus(validity));
+        return new CertificateAuthority(
+                cluster, root, with(certificate), pair.getPrivate(), clock, random);
+    }
+
+    private List<X509Certificate> with(X509Certificate first) {
+        List<X509Certificate> all = new ArrayList<>(List.of(first));
+        all.addAll(chain);
+        return List.copyOf(all);
+    }
+
+    private X509Certificate issuer(
+            IssuerIdentity identity, PublicKey subject, Instant notBefore, Instant notAfter) {
+        return sign(
+                authority(
+                        issuer().getSubjectX500Principal(),
+                        identity.isDeputy()
+                                ? issuer().getSubjectX500Principal()
+                                : new X500Principal(
+                                        "CN=issuer of "
+                                                + identity.scope().word()
+                                                + " "
+                                                + plain(identity.id())
+                                                + ", O=holdfast "
+                                                + cluster),
+                        subject,
+                        notBefore,
+                        end(notAfter),
+                        random,
+                        switch (identity.scope()) {
+                            case MEMBERS, NODE -> 1;
+                            case AGENTS, OPERATOR -> 0;
+                        },
+                        uris(identity.uri(), identity.scope() == IssuerIdentity.Scope.OPERATOR)),
+                subject,
+                issuer().getPublicKey(),
+                key);
+    }
+
+    private List<GeneralName> uris(String identity, boolean ofOperator) {
+        return Stream.concat(
+                        Stream.of(identity),
+                        CertifiedRights.uri(rights).filter(_ -> ofOperator).stream())
+                .map(uri -> new GeneralName(GeneralName.uniformResourceIdentifier, uri))
+                .toList();
+    }
+
+    private Instant end(Instant wanted) {
+        Instant own = issuer().getNotAfter().toInstant();
+        return wanted.isAfter(own) ? own : wanted;
+    }
+
+    /**
+     * The same certificate once more, with a later end: same identity, key, hosts and rights. It begins
+     * when the old one did, so that what revokes the old one revokes it, too.
+     *
+     * @param old a peer's certificate, or the one of an issuer of agents
+     * @return it, then this authority's; without the root
+     * @throws CertificateException when it names neither
+     */
+    public List<X509Certificate> renew(X509Certificate old, Duration validity)
+            throws CertificateException {
+        Instant begins = old.getNotBefore().toInstant();
+        Instant ends = clock.instant().plus(validity);
+        if (old.getBasicConstraints() >= 0) {
+            IssuerIdentity identity = IssuerIdentity.from(old);
+            if (identity.scope() != IssuerIdentity.Scope.AGENTS) {
+                throw new CertificateException("Only the root renews " + identity);
+            }
+            return with(issuer(identity, old.getPublicKey(), begins, ends));
+        }
+        PeerIdentity identity = PeerIdentity.from(old);
+        List<String> hosts = new ArrayList<>();
+        for (List<?> name : old.getSubjectAlternativeNames()) {
+            if (name.get(0).equals(GeneralName.dNSName)
+                    || name.get(0).equals(GeneralName.iPAddress)) {
+                hosts.add(String.valueOf(name.get(1)));
+            }
+        }
+        return giving(CertifiedRights.of(old))
+                .issue(identity.role(), identity.id(), old.getPublicKey(), begins, ends, hosts);
+    }
+
+    /**
+     * Renews what a node shows as its own. It is not believed: else a stolen one would have anything signed.
+     *
+     * @param shown a certificate, then its issuers'
+     * @throws CertificateException unless this authority, or the node's deputy, has issued it to a node
+     */
+    public List<X509Certificate> renewForNode(List<X509Certificate> shown, Duration validity)
+            throws CertificateException {
+        X509Certificate old = shown.getFirst();
+        String subject =
+                old.getBasicConstraints() >= 0
+                        ? IssuerIdentity.from(old).subject()
+                        : PeerIdentity.from(old).subject();
+        boolean ours = isSigned(old, issuer());
+        if (!ours && shown.size() > 1 && isSigned(shown.get(1), issuer())) {
+            X509Certificate above = shown.get(1);
+            IssuerIdentity deputy = IssuerIdentity.from(above);
+            ours =
+                    deputy.scope() == IssuerIdentity.Scope.NODE
+                            && subject.endsWith("/" + deputy.id())
+                            && old.getNotBefore()
+                                    .toInstant()
+                                    .equals(above.getNotBefore().toInstant())
+                            && isSigned(old, above);
+        }
+        if (!ours || !subject.matches("(node|storage|rehearsal|issuer)/.*")) {
+            throw new CertificateException(
+                    "this cluster has given no node that certificate of " + subject);
+        }
+        return renew(old, validity);
+    }
+
+    private static boolean isSigned(X509Certificate certificate, X509Certificate by) {
+        try {
+            certificate.verify(by.getPublicKey());
+            return true;
+        } catch (GeneralSecurityException e) {
+            return false;
+        }
+    }
+
+    /** Reads what {@link #save} wrote. @throws IOException when the files do not fit together */
+    public static CertificateAuthority load(Path folder, InstantSource clock, SecureRandom random)
+            throws IOException {
+        return load(folder, Pem.readKey(folder.resolve("key.pem")), clock, random);
+    }
+
+    /**
+     * Reads what {@link #seal} wrote. The caller wipes the passphrase.
+     *
+     * @throws WrongPassphrase when it does not open the key
+     */
+    public static CertificateAuthority open(
+            Path folder, char[] passphrase, InstantSource clock, SecureRandom random)
+            throws IOException, WrongPassphrase {
+        return load(folder, SealedKey.read(folder.resolve(SEALED), passphrase), clock, random);
+    }
+
+    private static CertificateAuthority load(
+            Path folder, PrivateKey key, InstantSource clock, SecureRandom random)
+            throws IOException {
+        X509Certificate root = Pem.readCertificates(folder.resolve("ca.pem")).get(0);
+        List<X509Certificate> own = Pem.readCertificates(folder.resolve("cert.pem"));
+        UUID cluster;
+        try {
+            cluster = clusterOf(root);
+        } catch (IllegalArgumentException e) {
+            throw new IOException(folder.resolve("ca.pem") + ": " + e.getMessage(), e);
+        }
+        boolean isRoot = own.get(0).equals(root);
+        return new CertificateAuthority(
+                cluster, root, isRoot ? List.of() : own, key, clock, random);
+    }
+
+    /** Writes {@code ca.pem}, {@code cert.pem} and {@code key.pem} (mode 0600), durably. */
+    public void save(Path folder) throws IOException {
+        credentials().save(folder);
+    }
+
+    /**
+     * Writes {@code ca.pem}, {@code cert.pem} and {@code key.sealed}, which the passphrase opens, durably.
+     * The caller wipes the passphrase.
+     */
+    public void seal(Path folder, char[] passphrase) throws IOException {
+        Pem.writeCertificates(folder.resolve("ca.pem"), List.of(root));
+        Pem.writeCertificates(folder.resolve("cert.pem"), chain.isEmpty() ? List.of(root) : chain);
+        SealedKey.write(folder.resolve(SEALED), key, passphrase, random);
+    }
+
+    /**
+     * This authority with its renewed certificate.
+     *
+     * @param renewed its own, then those above it
+     * @throws CertificateException when it is of another key
+     */
+    public CertificateAuthority renewed(List<X509Certificate> renewed) throws CertificateException {
+        if (!renewed.get(0).getPublicKey().equals(issuer().getPublicKey())) {
+            throw new CertificateException(
+                    "Refused a renewed certificate for " + name() + ": its key stays");
+        }
+        return new CertificateAuthority(cluster, root, renewed, key, clock, random);
+    }
+
+    /** Its own certificate, then those above it; of a root none. */
+    public List<X509Certificate> chain() {
+        return chain;
+    }
+
+    /** The cluster whose authority this is. */
+    public UUID cluster() {
+        return cluster;
+    }
+
+    /** The cluster's root certificate: what members trust. */
+    public X509Certificate root() {
+        return root;
+    }
+
+    /**
+     * Certifies a key for a role and an id, from now on.
+     *
+     * @param role one of {@link PeerIdentity#ROLES}
+     * @param id the node's name, or the client resource's UUID, or the operator's name
+     * @param hosts addresses and host names for those who do check them (browsers); may be empty
+     * @return leaf, then this authority and those above it; without the root
+     */
+    public List<X509Certificate> issue(
+            String role, String id, PublicKey publicKey, Duration validity, List<String> hosts) {
+        Instant now = clock.instant();
+        return issue(role, id, publicKey, now.minus(EARLY), now.plus(validity), hosts);
+    }
+
+    /** The same, for an explicit time. */
+    public List<X509Certificate> issue(
+            String role,
+            String id,
+            PublicKey publicKey,
+            Instant notBefore,
+            Instant notAfter,
+            List<String> hosts) {
+        PeerIdentity identity = new PeerIdentity(cluster, role, id);
+        JcaX509v3CertificateBuilder builder =
+                new JcaX509v3CertificateBuilder(
+                        issuer().getSubjectX500Principal(),
+                        serial(random),
+                        Date.from(notBefore),
+                        Date.from(end(notAfter)),
+                        new X500Principal(
+                                "CN=" + plain(role) + " " + plain(id) + ", O=holdfast " + cluster),
+                        publicKey);
+        List<GeneralName> names =
+                new ArrayList<>(uris(identity.uri(), role.equals(PeerIdentity.OPERATOR)));
+        for (String host : hosts) {
+            boolean address = host.indexOf(':') >= 0 || IPV4.matcher(host).matches();
+            names.add(new GeneralName(address ? GeneralName.iPAddress : GeneralName.dNSName, host));
+        }
+        try {
+            builder.addExtension(Extension.basicConstraints, true, new BasicConstraints(false));
+            builder.addExtension(Extension.keyUsage, true, new KeyUsage(KeyUsage.digitalSignature));
+            builder.addExtension(
+                    Extension.extendedKeyUsage,
+                    false,
+                    new ExtendedKeyUsage(
+                            new KeyPurposeId[] {
+                                KeyPurposeId.id_kp_clientAuth, KeyPurposeId.id_kp_serverAuth
+                            }));
+            builder.addExtension(
+                    Extension.subjectAlternativeName,
+                    false,
+                    new GeneralNames(names.toArray(GeneralName[]::new)));
+        } catch (CertIOException e) {
+            throw new IllegalArgumentException(
+                    "Cannot certify " + identity + " with hosts " + hosts, e);
+        }
+        List<X509Certificate> issued = new ArrayList<>();
+        issued.add(sign(builder, publicKey, issuer().getPublicKey(), key));
+        issued.addAll(chain);
+        return List.copyOf(issued);
+    }
+
+    /** A new key pair and its certificate. */
+    public Credentials enrol(String role, String id, Duration validity, List<String> hosts) {
+        KeyPair pair = generateKeyPair(random);
+        return new Credentials(
+                root, issue(role, id, pair.getPublic(), validity, hosts), pair.getPrivate());
+    }
+
+    /** The same, for one that begins at a certain time: after its predecessor was revoked. */
+    public Credentials enrol(
+            String role, String id, Instant notBefore, Duration validity, List<String> hosts) {
+        KeyPair pair = generateKeyPair(random);
+        Instant notAfter = notBefore.plus(EARLY).plus(validity);
+        return new Credentials(
+                root,
+                issue(role, id, pair.getPublic(), notBefore, notAfter, hosts),
+                pair.getPrivate());
+    }
+
+    /** The cluster of a root certificate. @throws IllegalArgumentException when it is none */
+    public static UUID clusterOf(X509Certificate root) {
+        String name = root.getSubjectX500Principal().getName();
+        int at = name.indexOf("O=holdfast ");
+        try {
+            return UUID.fromString(name.substring(at + 11, at + 47));
+        } catch (IllegalArgumentException | IndexOutOfBoundsException e) {
+            throw new IllegalArgumentException("No root of a Holdfast cluster: " + name, e);
+        }
+    }
+
+    /** A new EC P-256 key pair. */
+    public static KeyPair generateKeyPair(SecureRandom random) {
+        return Keys.generate(random);
+    }
+
+    private X509Certificate issuer() {
+        return chain.isEmpty() ? root : chain.get(0);
+    }
+
+    private String name() {
+        return issuer().getSubjectX500Principal().getName();
+    }
+
+    private static JcaX509v3CertificateBuilder authority(
+            X500Principal issuer,
+            X500Principal name,
+            PublicKey publicKey,
+            Instant notBefore,
+            Instant notAfter,
+            SecureRandom random,
+            int authoritiesBelow,
+            List<GeneralName> names) {
+        JcaX509v3CertificateBuilder builder =
+                new JcaX509v3CertificateBuilder(
+                        issuer,
+                        serial(random),
+                        Date.from(notBefore),
+                        Date.from(notAfter),
+                        name,
+                        publicKey);
+        try {
+            builder.addExtension(
+                    Extension.basicConstraints, true, new BasicConstraints(authoritiesBelow));
+            builder.addExtension(
+                    Extension.keyUsage,
+                    true,
+                    new KeyUsage(KeyUsage.keyCertSign | KeyUsage.cRLSign));
+            if (!names.isEmpty()) {
+                builder.addExtension(
+                        Extension.subjectAlternativeName,
+                        false,
+                        new GeneralNames(names.toArray(GeneralName[]::new)));
+            }
+        } catch (CertIOException e) {
+            throw new IllegalStateException("Cannot encode the extensions of " + name, e);
+        }
+        return builder;
+    }
+
+    private static X509Certificate sign(
+            JcaX509v3CertificateBuilder builder,
+            PublicKey subject,
+            PublicKey issuer,
+            PrivateKey issuerKey) {
+        try {
+            JcaX509ExtensionUtils ids = new JcaX509ExtensionUtils();
+            builder.addExtension(
+                    Extension.subjectKeyIdentifier, false, ids.createSubjectKeyIdentifier(subject));
+            builder.addExtension(
+                    Extension.authorityKeyIdentifier,
+                    false,
+                    ids.createAuthorityKeyIdentifier(issuer));
+            return new JcaX509CertificateConverter()
+                    .getCertificate(
+                            builder.build(
+                                    new JcaContentSignerBuilder("SHA256withECDSA")
+                                            .build(issuerKey)));
+        } catch (GeneralSecurityException | OperatorCreationException | IOException e) {
+            throw new IllegalStateException("Cannot sign a certificate", e);
+        }
+    }
+
+    private static BigInteger serial(SecureRandom random) {
+        return new BigInteger(127, random).setBit(126);
+    }
+
+    /** Names are built as text: what could end a part of it is left out. */
+    private static String plain(String value) {
+        return value.replaceAll("[^A-Za-z0-9._@-]", "_");
+    }
+}

@@ -1,0 +1,8 @@
+/**
+ * Fencing: the highest epoch that this process has obeyed, kept durably (DR-PROTOCOL 3.5). Everything
+ * that answers requests calls {@link io.holdfast.transport.epoch.EpochGuard#observe} first.
+ */
+@NullMarked
+package io.holdfast.transport.epoch;
+
+import org.jspecify.annotations.NullMarked;

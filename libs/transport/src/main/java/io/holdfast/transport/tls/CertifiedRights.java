@@ -1,0 +1,61 @@
+package io.holdfast.transport.tls;
+
+import io.holdfast.standard.Rights;
+import java.net.URLDecoder;
+import java.net.URLEncoder;
+import java.nio.charset.StandardCharsets;
+import java.security.cert.CertificateException;
+import java.security.cert.X509Certificate;
+import java.util.List;
+import java.util.Optional;
+
+/**
+ * The rights in the certificate of an operator or of his deputy: a second URI, {@code holdfast:rights:viewer}. An
+ * administrator has none. A program from before there were rights finds two identities in such a certificate and refuses
+ * it, where it would else take a viewer for an administrator.
+ */
+public final class CertifiedRights {
+    private static final String SCHEME = "holdfast:rights:";
+
+    private CertifiedRights() {}
+
+    /** The URI that says so; empty for an administrator. */
+    public static Optional<String> uri(Rights rights) {
+        return rights.isAdministrator()
+                ? Optional.empty()
+                : Optional.of(
+                        SCHEME + URLEncoder.encode(rights.toString(), StandardCharsets.UTF_8));
+    }
+
+    /**
+     * What a certificate says. It counts once its chain is verified, and only of an operator.
+     *
+     * @throws CertificateException when it says what is not understood
+     */
+    public static Rights of(X509Certificate certificate) throws CertificateException {
+        List<String> uris = PeerIdentity.uris(certificate, SCHEME);
+        if (uris.isEmpty()) {
+            return Rights.ADMINISTRATOR;
+        }
+        String refused = "Refused certificate " + certificate.getSubjectX500Principal() + ": ";
+        if (uris.size() > 1) {
+            throw new CertificateException(refused + "it names its rights more than once");
+        }
+        try {
+            return Rights.parse(
+                    URLDecoder.decode(
+                            uris.getFirst().substring(SCHEME.length()), StandardCharsets.UTF_8));
+        } catch (IllegalArgumentException e) {
+            throw new CertificateException(refused + e.getMessage(), e);
+        }
+    }
+
+    /** The same, of a certificate that is one's own or was verified; none at all where they are not understood. */
+    public static Rights orNone(X509Certificate certificate) {
+        try {
+            return of(certificate);
+        } catch (CertificateException e) {
+            return Rights.NONE;
+        }
+    }
+}

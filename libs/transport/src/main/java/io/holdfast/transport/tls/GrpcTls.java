@@ -1,0 +1,447 @@
+package io.holdfast.transport.tls;
+
+import io.grpc.Attributes;
+import io.grpc.BindableService;
+import io.grpc.CallOptions;
+import io.grpc.Channel;
+import io.grpc.ClientCall;
+import io.grpc.ClientInterceptor;
+import io.grpc.Codec;
+import io.grpc.ConnectivityState;
+import io.grpc.DecompressorRegistry;
+import io.grpc.ForwardingClientCall;
+import io.grpc.ForwardingClientCallListener.SimpleForwardingClientCallListener;
+import io.grpc.Grpc;
+import io.grpc.HandlerRegistry;
+import io.grpc.ManagedChannel;
+import io.grpc.Metadata;
+import io.grpc.MethodDescriptor;
+import io.grpc.Server;
+import io.grpc.ServerCall;
+import io.grpc.ServerInterceptors;
+import io.grpc.ServerMethodDefinition;
+import io.grpc.ServerServiceDefinition;
+import io.grpc.Status;
+import io.grpc.netty.shaded.io.grpc.netty.GrpcSslContexts;
+import io.grpc.netty.shaded.io.grpc.netty.InternalNettyChannelBuilder;
+import io.grpc.netty.shaded.io.grpc.netty.NettyChannelBuilder;
+import io.grpc.netty.shaded.io.grpc.netty.NettyServerBuilder;
+import io.grpc.netty.shaded.io.netty.handler.ssl.ClientAuth;
+import io.grpc.netty.shaded.io.netty.handler.ssl.OpenSsl;
+import io.grpc.netty.shaded.io.netty.handler.ssl.OpenSslCertificateException;
+import io.grpc.netty.shaded.io.netty.handler.ssl.OpenSslContextOption;
+import io.grpc.netty.shaded.io.netty.handler.ssl.OpenSslSessionContext;
+import io.grpc.netty.shaded.io.netty.handler.ssl.SslContext;
+import io.grpc.netty.shaded.io.netty.handler.ssl.SslContextBuilder;
+import io.grpc.netty.shaded.io.netty.handler.ssl.SslProvider;
+import io.holdfast.common.Alarms;
+import io.holdfast.standard.Endpoint;
+import io.holdfast.transport.wire.CallTracking;
+import io.holdfast.transport.wire.Wire;
+import java.io.InputStream;
+import java.net.InetSocketAddress;
+import java.security.PublicKey;
+import java.security.cert.CertificateException;
+import java.security.cert.X509Certificate;
+import java.util.HashMap;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+import java.util.concurrent.Executors;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicLong;
+import java.util.concurrent.atomic.AtomicReference;
+import javax.net.ssl.SSLException;
+import javax.net.ssl.SSLPeerUnverifiedException;
+import javax.net.ssl.SSLSession;
+import javax.net.ssl.X509ExtendedTrustManager;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.LoggerFactory;
+
+/**
+ * gRPC over mutual TLS 1.3 (BoringSSL where it is available, else the JDK). Messages are at most 8
+ * MiB; a caller notices a silent peer within 15 s, a server within 35 s.
+ */
+public final class GrpcTls {
+    /** In which a client must have shaken hands, or it is cut. */
+    public static final long HANDSHAKE_SECONDS = 10;
+
+    /**
+     * Window of a stream, in bytes. Only to and from a storage does gRPC's estimator grow it: it answers every message with a
+     * ping, which wakes both ends once more.
+     */
+    private static final int WINDOW_BYTES = 4 << 20;
+
+    /** After so much silence a caller pings, while it has a call open. */
+    private static final long KEEPALIVE_SECONDS = 10;
+
+    /** The same of a server, whatever is open: it only has to get back what a vanished caller holds. */
+    private static final long SERVER_KEEPALIVE_SECONDS = 30;
+
+    private static final long KEEPALIVE_TIMEOUT_SECONDS = 5;
+    private static final long IDLE_SECONDS = 60;
+    private static final int MAX_CALLS_PER_CONNECTION = 1024;
+
+    /** Calls that a peer may cancel on one connection in {@link #RESET_SECONDS}, or it is cut. */
+    public static final int MAX_RESETS = 1000;
+
+    /** See {@link #MAX_RESETS}. */
+    public static final int RESET_SECONDS = 10;
+
+    /** Headers of a call, in bytes: nobody here sends more than some hundred. */
+    public static final int MAX_HEADER_BYTES = 8 << 10;
+
+    /** Of one message of a handshake, the lowest bound that BoringSSL takes. Parsing can take memory by the square of it. */
+    public static final int MAX_HANDSHAKE_MESSAGE_BYTES = 16 << 10;
+
+    /** Nobody compresses messages: chunks are compressed already, and 8 KiB from outside would become 8 MiB. */
+    private static final DecompressorRegistry UNCOMPRESSED =
+            DecompressorRegistry.emptyInstance().with(Codec.Identity.NONE, false);
+
+    private static final long RECONNECT_NANOS = TimeUnit.MILLISECONDS.toNanos(250);
+
+    /** X509_V_ERR_UNABLE_TO_GET_ISSUER_CERT_LOCALLY, which becomes the alert unknown_ca. */
+    private static final int ISSUER_UNKNOWN = 20;
+
+    /** Whom a service takes when nothing else is said: everybody but the rehearsal sandbox. */
+    static final Set<String> ANY_ROLE =
+            Set.of(
+                    PeerIdentity.NODE,
+                    PeerIdentity.STORAGE,
+                    PeerIdentity.AGENT,
+                    PeerIdentity.OPERATOR,
+                    PeerIdentity.PORTAL);
+
+    static {
+        GrpcLog.install();
+    }
+
+    private GrpcTls() {}
+
+    /** A server, not started: each service for its roles. Handlers run on virtual threads and may block. */
+    static Server server(
+            List<InetSocketAddress> addresses,
+            TlsMaterial tls,
+            Map<BindableService, Set<String>> services,
+            Alarms alarms) {
+        SslContextBuilder ssl =
+                SslContextBuilder.forServer(tls.keyManager())
+                        .trustManager(tls.clusterTrustManager(GrpcTls::unknownAuthority))
+                        .clientAuth(ClientAuth.REQUIRE);
+        Set<String> callers = new HashSet<>();
+        services.values().forEach(callers::addAll);
+        if (!OpenSsl.isAvailable() && callers.contains(PeerIdentity.AGENT)) {
+            LoggerFactory.getLogger(GrpcTls.class)
+                    .warn(
+                            "BoringSSL does not load ({}). With the JDK's TLS in its place, a stolen"
+                                    + " agent can slow this process at {}. Let programs run from {}",
+                            String.valueOf(OpenSsl.unavailabilityCause()),
+                            addresses,
+                            System.getProperty("java.io.tmpdir"));
+        }
+        NettyServerBuilder builder =
+                ServerLoops.in(
+                                NettyServerBuilder.forAddress(addresses.get(0)),
+                                callers.contains(PeerIdentity.AGENT))
+                        .protocolNegotiator(
+                                BoundedNegotiator.ofServer(
+                                        build(ssl),
+                                        new BoundedNegotiator.Judge() {
+                                            @Override
+                                            public boolean lets(SSLSession session) {
+                                                return PeerInterceptor.lets(tls, session);
+                                            }
+
+                                            @Override
+                                            public boolean isRevoked(SSLSession session) {
+                                                return PeerInterceptor.isRevoked(tls, session);
+                                            }
+
+                                            @Override
+                                            public long version() {
+                                                return tls.revocations().version();
+                                            }
+                                        },
+                                        callers))
+                        .executor(
+                                Executors.newThreadPerTaskExecutor(
+                                        Thread.ofVirtual().name("grpc-", 0).factory()))
+                        .handshakeTimeout(HANDSHAKE_SECONDS, TimeUnit.SECONDS)
+                        .maxInboundMessageSize(Wire.MAX_MESSAGE_BYTES)
+                        .flowControlWindow(WINDOW_BYTES)
+                        .maxConcurrentCallsPerConnection(MAX_CALLS_PER_CONNECTION)
+                        .maxRstFramesPerWindow(MAX_RESETS, RESET_SECONDS)
+                        .maxInboundMetadataSize(MAX_HEADER_BYTES)
+                        .decompressorRegistry(UNCOMPRESSED)
+                        .keepAliveTime(SERVER_KEEPALIVE_SECONDS, TimeUnit.SECONDS)
+                        .keepAliveTimeout(KEEPALIVE_TIMEOUT_SECONDS, TimeUnit.SECONDS)
+                        .permitKeepAliveTime(KEEPALIVE_SECONDS / 2, TimeUnit.SECONDS)
+                        .permitKeepAliveWithoutCalls(true)
+                        .fallbackHandlerRegistry(new UnknownMethods())
+                        .addTransportFilter(PeerInterceptor.judging(tls));
+        if (callers.contains(PeerIdentity.STORAGE)) {
+            builder.initialFlowControlWindow(WINDOW_BYTES);
+        }
+        for (InetSocketAddress address : addresses.subList(1, addresses.size())) {
+            builder.addListenAddress(address);
+        }
+        Map<String, Set<String>> roles = new HashMap<>();
+        Map<ServerServiceDefinition, Set<String>> definitions = new HashMap<>();
+        services.forEach((service, expected) ->
+                definitions.put(
+                        expected.contains(PeerIdentity.AGENT)
+                                ? AgentMessages.requests(service.bindService())
+                                : service.bindService(),
+                        expected));
+        definitions.forEach((definition, expected) ->
+                roles.put(definition.getServiceDescriptor().getName(), expected));
+        PeerInterceptor interceptor = new PeerInterceptor(tls, roles, alarms);
+        definitions
+                .keySet()
+                .forEach(definition ->
+                        builder.addService(ServerInterceptors.intercept(definition, interceptor)));
+        return builder.build();
+    }
+
+    /**
+     * A channel to an endpoint whose peer must be of the same cluster and in one of {@code
+     * expectedRoles}. It connects at the first call; calls made while there is no connection fail at
+     * once as Unavailable and make it try again, at most four times a second. Where nothing was called for
+     * {@value #IDLE_SECONDS} s it lets go of the peer, and does not try to reach a lost one. Shut it down
+     * after use. It connects anew for the next call when the own certificate was renewed or a peer's may
+     * have been revoked.
+     */
+    public static ManagedChannel channel(
+            Endpoint endpoint, TlsMaterial tls, Set<String> expectedRoles) {
+        return channel(endpoint, tls, tls.trustManager(expectedRoles), expectedRoles);
+    }
+
+    /**
+     * The same, for a peer of this role and id alone.
+     *
+     * @param alarms told when somebody else answers there
+     */
+    public static ManagedChannel channel(
+            Endpoint endpoint, TlsMaterial tls, String role, String id, Alarms alarms) {
+        return channel(endpoint, tls, role, id, Optional.empty(), alarms);
+    }
+
+    /** The same, and not for the one of that name who has the key {@code twin}. */
+    public static ManagedChannel channel(
+            Endpoint endpoint,
+            TlsMaterial tls,
+            String role,
+            String id,
+            Optional<PublicKey> twin,
+            Alarms alarms) {
+        return channel(
+                endpoint,
+                tls,
+                tls.trustManager(role, (_, _) -> Optional.of(id), twin, alarms),
+                Set.of(role));
+    }
+
+    /**
+     * The same to a peer that must have this key, whatever its certificate says: for whoever renews a
+     * certificate that has ended.
+     */
+    public static ManagedChannel channel(Endpoint endpoint, TlsMaterial tls, PublicKey expected) {
+        return channel(endpoint, tls, tls.trustManager(expected), Set.of(PeerIdentity.AGENT));
+    }
+
+    private static ManagedChannel channel(
+            Endpoint endpoint, TlsMaterial tls, X509ExtendedTrustManager trust, Set<String> roles) {
+        boolean agent = roles.contains(PeerIdentity.AGENT);
+        SslContextBuilder ssl =
+                SslContextBuilder.forClient().keyManager(tls.keyManager()).trustManager(trust);
+        Reconnecting reconnecting = new Reconnecting(tls);
+        SslContext context = withoutResumption(build(ssl));
+        NettyChannelBuilder builder =
+                NettyChannelBuilder.forAddress(endpoint.host(), endpoint.requirePort())
+                        .sslContext(context)
+                        .flowControlWindow(WINDOW_BYTES);
+        if (roles.contains(PeerIdentity.STORAGE)) {
+            builder.initialFlowControlWindow(WINDOW_BYTES);
+        }
+        if (agent) {
+            InternalNettyChannelBuilder.setProtocolNegotiatorFactory(
+                    builder, () -> BoundedNegotiator.toAgent("the agent at " + endpoint, context));
+        }
+        ManagedChannel channel =
+                builder.decompressorRegistry(UNCOMPRESSED)
+                        .maxInboundMessageSize(Wire.MAX_MESSAGE_BYTES)
+                        .keepAliveTime(KEEPALIVE_SECONDS, TimeUnit.SECONDS)
+                        .keepAliveTimeout(KEEPALIVE_TIMEOUT_SECONDS, TimeUnit.SECONDS)
+                        .idleTimeout(IDLE_SECONDS, TimeUnit.SECONDS)
+                        .disableRetry() // a retry is the caller's, with the same operation id
+                        .intercept(
+                                agent
+                                        ? List.of(
+                                                new AgentMessages(),
+                                                new CallTracking(),
+                                                reconnecting)
+                                        : List.of(new CallTracking(), reconnecting))
+                        .build();
+        reconnecting.channel.set(channel);
+        return channel;
+    }
+
+    /** gRPC's own answer repeats the name, which may be as long as all headers. */
+    private static final class UnknownMethods extends HandlerRegistry {
+        private static final ServerMethodDefinition<InputStream, InputStream> UNKNOWN =
+                ServerMethodDefinition.create(
+                        MethodDescriptor.<InputStream, InputStream>newBuilder(
+                                        new Bytes(), new Bytes())
+                                .setType(MethodDescriptor.MethodType.UNKNOWN)
+                                .setFullMethodName("unknown/unknown")
+                                .build(),
+                        (call, _) -> {
+                            call.close(
+                                    Status.UNIMPLEMENTED.withDescription(
+                                            "This server knows no such method"),
+                                    new Metadata());
+                            return new ServerCall.Listener<>() {};
+                        });
+
+        @Override
+        public ServerMethodDefinition<?, ?> lookupMethod(
+                String method, @Nullable String authority) {
+            return UNKNOWN;
+        }
+    }
+
+    /** Messages that nobody reads. */
+    private static final class Bytes implements MethodDescriptor.Marshaller<InputStream> {
+        @Override
+        public InputStream stream(InputStream message) {
+            return message;
+        }
+
+        @Override
+        public InputStream parse(InputStream message) {
+            return message;
+        }
+    }
+
+    /** With BoringSSL, only this type decides which alert the peer gets to see. */
+    private static CertificateException unknownAuthority(CertificateException refusal) {
+        if (!OpenSsl.isAvailable()) {
+            return refusal;
+        }
+        OpenSslCertificateException unknown =
+                new OpenSslCertificateException(refusal.getMessage(), ISSUER_UNKNOWN);
+        unknown.initCause(refusal);
+        return unknown;
+    }
+
+    /** A resumed session would not look at the server's certificate again, which may be revoked. */
+    private static SslContext withoutResumption(SslContext client) {
+        if (client.sessionContext() instanceof OpenSslSessionContext sessions) {
+            sessions.setSessionCacheEnabled(false);
+        } else {
+            client.sessionContext().setSessionTimeout(TlsMaterial.RESUME_SECONDS);
+        }
+        return client;
+    }
+
+    private static SslContext build(SslContextBuilder builder) {
+        try {
+            return GrpcSslContexts.configure(
+                            builder, OpenSsl.isAvailable() ? SslProvider.OPENSSL : SslProvider.JDK)
+                    .protocols("TLSv1.3")
+                    .option(
+                            OpenSslContextOption.MAX_CERTIFICATE_LIST_BYTES,
+                            MAX_HANDSHAKE_MESSAGE_BYTES)
+                    .build();
+        } catch (SSLException e) {
+            throw new IllegalStateException("TLS cannot be set up", e);
+        }
+    }
+
+    /**
+     * Cuts gRPC's growing pause between attempts short (it grows to two minutes): after a disaster the
+     * peer is back long before that. Leaves a connection whose handshake is out of date; a long call to a
+     * peer that is revoked ends with the next message.
+     */
+    private static final class Reconnecting implements ClientInterceptor {
+        private final AtomicReference<@Nullable ManagedChannel> channel = new AtomicReference<>();
+        private final AtomicLong last = new AtomicLong(System.nanoTime() - RECONNECT_NANOS);
+        private final TlsMaterial tls;
+        private final AtomicLong version;
+
+        Reconnecting(TlsMaterial tls) {
+            this.tls = tls;
+            this.version = new AtomicLong(tls.version());
+        }
+
+        @Override
+        public <A, B> ClientCall<A, B> interceptCall(
+                MethodDescriptor<A, B> method, CallOptions options, Channel next) {
+            ManagedChannel managed = channel.get();
+            long newest = tls.version();
+            if (managed != null && version.getAndSet(newest) != newest) {
+                managed.enterIdle();
+            }
+            if (managed != null && managed.getState(false) == ConnectivityState.TRANSIENT_FAILURE) {
+                long before = last.get();
+                long now = System.nanoTime();
+                if (now - before >= RECONNECT_NANOS && last.compareAndSet(before, now)) {
+                    managed.resetConnectBackoff();
+                }
+            }
+            return new ForwardingClientCall.SimpleForwardingClientCall<>(
+                    next.newCall(method, options)) {
+                private final AtomicLong judged = new AtomicLong(newest);
+
+                // False when the peer was revoked since the last message: that ends the call.
+                private boolean mayGoOn() {
+                    long now = tls.version();
+                    if (judged.getAndSet(now) != now) {
+                        try {
+                            requireNotRevoked(getAttributes());
+                        } catch (CertificateException e) {
+                            cancel(e.getMessage(), e);
+                            return false;
+                        }
+                    }
+                    return true;
+                }
+
+                @Override
+                public void start(Listener<B> answers, Metadata headers) {
+                    super.start(
+                            new SimpleForwardingClientCallListener<>(answers) {
+                                @Override
+                                public void onMessage(B message) {
+                                    if (mayGoOn()) {
+                                        super.onMessage(message);
+                                    }
+                                }
+                            },
+                            headers);
+                }
+
+                @Override
+                public void sendMessage(A message) {
+                    if (mayGoOn()) {
+                        super.sendMessage(message);
+                    }
+                }
+            };
+        }
+
+        private void requireNotRevoked(Attributes connection) throws CertificateException {
+            SSLSession session = connection.get(Grpc.TRANSPORT_ATTR_SSL_SESSION);
+            try {
+                if (session != null
+                        && session.getPeerCertificates()[0] instanceof X509Certificate peer) {
+                    tls.revocations().check(peer);
+                }
+            } catch (SSLPeerUnverifiedException e) {
+                throw new CertificateException("The peer has no certificate", e);
+            }
+        }
+    }
+}

@@ -1,0 +1,100 @@
+package io.holdfast.transport.tls;
+
+import java.security.cert.CertificateException;
+import java.security.cert.X509Certificate;
+import java.util.List;
+import java.util.Locale;
+import java.util.Set;
+import java.util.UUID;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
+
+/**
+ * What an issuing authority may certify: the URI {@code holdfast-issuer://<cluster>/<scope>/<id>} of
+ * its own certificate. {@link TlsMaterial} refuses whatever it certified beyond.
+ *
+ * @param cluster whose authority it is
+ * @param scope what it may certify
+ * @param id {@code members}, or the node or operator that has it
+ */
+public record IssuerIdentity(UUID cluster, Scope scope, String id) {
+    private static final String SCHEME = "holdfast-issuer:";
+    private static final Pattern URI =
+            Pattern.compile(
+                    "holdfast-issuer://([0-9a-f-]{36})/(members|agents|node|operator)/([A-Za-z0-9._@-]{1,100})");
+
+    /** What an issuing authority may certify. */
+    public enum Scope {
+        /** Every role, and the issuers of nodes. */
+        MEMBERS,
+        /** The role {@code agent} alone. */
+        AGENTS,
+        /** The deputy of one node: that node in its roles, and its issuer of agents. */
+        NODE,
+        /** The deputy of one operator: that operator. */
+        OPERATOR;
+
+        /** The word in the URI. */
+        public String word() {
+            return name().toLowerCase(Locale.ROOT);
+        }
+    }
+
+    /**
+     * Reads the one issuer URI of a certificate.
+     *
+     * @throws CertificateException when there is none, more than one, or one of unknown form
+     */
+    public static IssuerIdentity from(X509Certificate certificate) throws CertificateException {
+        List<String> uris = PeerIdentity.uris(certificate, SCHEME);
+        Matcher matcher = URI.matcher(uris.size() == 1 ? uris.get(0) : "");
+        if (!matcher.matches()) {
+            throw new CertificateException(
+                    "Refused issuer "
+                            + certificate.getSubjectX500Principal()
+                            + ": its certificate does not say what it may certify"
+                            + " (holdfast-issuer://CLUSTER/members or agents/ID)");
+        }
+        return new IssuerIdentity(
+                UUID.fromString(matcher.group(1)),
+                Scope.valueOf(matcher.group(2).toUpperCase(Locale.ROOT)),
+                matcher.group(3));
+    }
+
+    /** Whether it may certify peers of this role. */
+    public boolean mayCertify(String role) {
+        return switch (scope) {
+            case MEMBERS -> true;
+            case AGENTS -> role.equals(PeerIdentity.AGENT);
+            case NODE ->
+                    Set.of(
+                                    PeerIdentity.NODE,
+                                    PeerIdentity.STORAGE,
+                                    PeerIdentity.REHEARSAL,
+                                    PeerIdentity.AGENT)
+                            .contains(role);
+            case OPERATOR -> role.equals(PeerIdentity.OPERATOR);
+        };
+    }
+
+    /** Whether it stands in for the issuer of members, so that one newcomer can certify his own keys. */
+    public boolean isDeputy() {
+        return scope == Scope.NODE || scope == Scope.OPERATOR;
+    }
+
+    /** What revocations name it by: {@code issuer/ID}; a deputy by whom it is for. */
+    public String subject() {
+        return (isDeputy() ? scope.word() : "issuer") + "/" + id;
+    }
+
+    /** The form in certificates. */
+    public String uri() {
+        return "holdfast-issuer://" + cluster + "/" + scope.word() + "/" + id;
+    }
+
+    /** The URI. */
+    @Override
+    public String toString() {
+        return uri();
+    }
+}

@@ -1,0 +1,240 @@
+package io.holdfast.transport.tls;
+
+import io.holdfast.standard.Rights;
+import java.security.GeneralSecurityException;
+import java.security.cert.CertPathValidator;
+import java.security.cert.CertificateException;
+import java.security.cert.CertificateExpiredException;
+import java.security.cert.CertificateFactory;
+import java.security.cert.CertificateNotYetValidException;
+import java.security.cert.PKIXParameters;
+import java.security.cert.TrustAnchor;
+import java.security.cert.X509Certificate;
+import java.time.Instant;
+import java.util.ArrayList;
+import java.util.Date;
+import java.util.List;
+import java.util.Set;
+import java.util.UUID;
+
+/**
+ * Judges a peer's certificates: issued under the cluster's root, each by somebody who may certify it
+ * ({@link IssuerIdentity}), and naming an identity of the same cluster. Dates and revocations are judged
+ * apart, on every call, so that an expired member of the cluster can be told so.
+ */
+final class PeerVerifier {
+    /** To compare two names, the JDK normalises them, in a time that grows with the square of their length. */
+    private static final int MOST_NAME_BYTES = 512;
+
+    private final X509Certificate root;
+    private final UUID cluster;
+
+    PeerVerifier(X509Certificate root, UUID cluster) {
+        this.root = root;
+        this.cluster = cluster;
+    }
+
+    /** A certificate of a chain, as revocations name it. */
+    record Link(String subject, Instant begins) {}
+
+    /** A peer of this cluster, and the time in which its whole chain is valid. */
+    record Verified(
+            PeerIdentity identity,
+            Instant notBefore,
+            Instant notAfter,
+            List<Link> chain,
+            Rights rights) {
+        /** @throws CertificateException when it, or who certified it, is revoked */
+        void requireNotRevoked(Revocations revocations) throws CertificateException {
+            for (Link link : chain) {
+                revocations.check(link.subject(), link.begins());
+            }
+        }
+
+        /** @throws CertificateException when {@code now} is outside; says who and when */
+        void requireValidAt(Instant now) throws CertificateException {
+            if (now.isAfter(notAfter)) {
+                throw new CertificateExpiredException(
+                        "Refused "
+                                + identity
+                                + ": its certificate expired at "
+                                + notAfter
+                                + ", it is now "
+                                + now
+                                + ". Renew the certificate of "
+                                + identity.role()
+                                + " "
+                                + identity.id());
+            }
+            if (now.isBefore(notBefore)) {
+                throw new CertificateNotYetValidException(
+                        "Refused "
+                                + identity
+                                + ": its certificate is valid from "
+                                + notBefore
+                                + " on, it is now "
+                                + now
+                                + ". Check the clocks");
+            }
+        }
+    }
+
+    Verified verify(List<X509Certificate> presented, Instant now) throws CertificateException {
+        requireSmall(presented);
+        List<X509Certificate> path = presented.stream().filter(c -> !c.equals(root)).toList();
+        if (path.isEmpty()) {
+            throw new CertificateException(
+                    "Refused a peer that presented no certificate of its own");
+        }
+        X509Certificate leaf = path.get(0);
+        Instant notBefore = Instant.MIN;
+        Instant notAfter = Instant.MAX;
+        for (X509Certificate certificate : path) {
+            notBefore = later(notBefore, certificate.getNotBefore().toInstant());
+            notAfter = earlier(notAfter, certificate.getNotAfter().toInstant());
+        }
+        Instant at = earlier(later(now, notBefore), notAfter);
+        try {
+            PKIXParameters parameters = new PKIXParameters(Set.of(new TrustAnchor(root, null)));
+            parameters.setRevocationEnabled(false);
+            parameters.setDate(Date.from(at));
+            CertPathValidator.getInstance("PKIX")
+                    .validate(
+                            CertificateFactory.getInstance("X.509").generateCertPath(path),
+                            parameters);
+        } catch (GeneralSecurityException e) {
+            throw new CertificateException(
+                    "Refused certificate '"
+                            + leaf.getSubjectX500Principal()
+                            + "': it was not issued by cluster "
+                            + cluster
+                            + ", or its issuer was not valid with it ("
+                            + e.getMessage()
+                            + "; valid from "
+                            + notBefore
+                            + " until "
+                            + notAfter
+                            + ")",
+                    e);
+        }
+        PeerIdentity identity = PeerIdentity.from(leaf);
+        if (!identity.cluster().equals(cluster)) {
+            throw new CertificateException("Refused " + identity + ": this is cluster " + cluster);
+        }
+        if (leaf.getBasicConstraints() >= 0) {
+            throw new CertificateException("Refused " + identity + ": an authority is no peer");
+        }
+        return new Verified(
+                identity, notBefore, notAfter, links(identity, path), rights(identity, path));
+    }
+
+    /** @throws CertificateException when a deputy has given more than it was given */
+    private static Rights rights(PeerIdentity identity, List<X509Certificate> path)
+            throws CertificateException {
+        if (!identity.role().equals(PeerIdentity.OPERATOR)) {
+            return Rights.NONE;
+        }
+        Rights claimed = CertifiedRights.of(path.getFirst());
+        for (X509Certificate issuer : path.subList(1, path.size())) {
+            Rights given = CertifiedRights.of(issuer);
+            if (!given.covers(claimed)) {
+                throw new CertificateException(
+                        "Refused "
+                                + identity
+                                + " as "
+                                + claimed.title()
+                                + ": the invitation was for "
+                                + given.title());
+            }
+        }
+        return claimed;
+    }
+
+    /** Before anything else is asked of them: those of a handshake of gRPC are parsed only then, at forty times their size. */
+    private static void requireSmall(List<X509Certificate> presented) throws CertificateException {
+        long bytes = 0;
+        for (X509Certificate certificate : presented) {
+            bytes += certificate.getEncoded().length;
+        }
+        TlsMaterial.requireSmallChain(bytes);
+        for (X509Certificate certificate : presented) {
+            if (certificate.getIssuerX500Principal().getEncoded().length > MOST_NAME_BYTES
+                    || certificate.getSubjectX500Principal().getEncoded().length
+                            > MOST_NAME_BYTES) {
+                throw new CertificateException(
+                        "Refused a certificate with a name of more than "
+                                + MOST_NAME_BYTES
+                                + " bytes");
+            }
+        }
+    }
+
+    /** @throws CertificateException when an issuer has certified what it may not */
+    private List<Link> links(PeerIdentity identity, List<X509Certificate> path)
+            throws CertificateException {
+        List<Link> links = new ArrayList<>();
+        links.add(new Link(identity.subject(), path.get(0).getNotBefore().toInstant()));
+        for (X509Certificate certificate : path.subList(1, path.size())) {
+            IssuerIdentity issuer = IssuerIdentity.from(certificate);
+            if (!issuer.cluster().equals(cluster) || !issuer.mayCertify(identity.role())) {
+                throw new CertificateException(
+                        "Refused "
+                                + identity
+                                + ": it was certified by "
+                                + issuer
+                                + ", which may certify "
+                                + issuer.scope().word()
+                                + " of cluster "
+                                + issuer.cluster()
+                                + " alone");
+            }
+            if (issuer.isDeputy()) {
+                requireOwn(issuer, certificate, path.subList(0, links.size()));
+            }
+            links.add(new Link(issuer.subject(), certificate.getNotBefore().toInstant()));
+        }
+        return List.copyOf(links);
+    }
+
+    /**
+     * A deputy certifies its own member alone, and that node's issuer of agents. What it certifies begins when it
+     * does itself, so that no date escapes a revocation.
+     *
+     * @param below the peer's certificate, and those between that and the deputy's
+     */
+    private static void requireOwn(
+            IssuerIdentity deputy, X509Certificate certificate, List<X509Certificate> below)
+            throws CertificateException {
+        PeerIdentity peer = PeerIdentity.from(below.getFirst());
+        boolean own =
+                peer.role().equals(PeerIdentity.AGENT)
+                        ? below.size() == 2
+                                && IssuerIdentity.from(below.getLast())
+                                        .equals(
+                                                new IssuerIdentity(
+                                                        deputy.cluster(),
+                                                        IssuerIdentity.Scope.AGENTS,
+                                                        deputy.id()))
+                        : below.size() == 1 && peer.id().equals(deputy.id());
+        if (!own
+                || !below.getLast()
+                        .getNotBefore()
+                        .toInstant()
+                        .equals(certificate.getNotBefore().toInstant())) {
+            throw new CertificateException(
+                    "Refused "
+                            + peer
+                            + ": it was certified by the deputy of "
+                            + deputy.subject()
+                            + ", which may certify that one alone, from its own beginning on");
+        }
+    }
+
+    private static Instant later(Instant a, Instant b) {
+        return a.isAfter(b) ? a : b;
+    }
+
+    private static Instant earlier(Instant a, Instant b) {
+        return a.isBefore(b) ? a : b;
+    }
+}

@@ -1,0 +1,149 @@
+package io.holdfast.transport.tls;
+
+import io.holdfast.standard.FormatException;
+import io.holdfast.standard.Permission;
+import io.holdfast.standard.RevocationLine;
+import java.io.ByteArrayInputStream;
+import java.nio.charset.StandardCharsets;
+import java.security.GeneralSecurityException;
+import java.security.Signature;
+import java.security.cert.CertificateException;
+import java.security.cert.CertificateFactory;
+import java.security.cert.X509Certificate;
+import java.time.Instant;
+import java.time.InstantSource;
+import java.time.temporal.ChronoUnit;
+import java.util.ArrayList;
+import java.util.Base64;
+import java.util.Collection;
+import java.util.List;
+import java.util.TreeSet;
+import java.util.regex.Pattern;
+
+/**
+ * An operator's signed word that certificates are revoked. It proves itself: whoever passes it on, a node
+ * or a file, cannot make one. As text it is one line of words:
+ *
+ * <pre>
+ * holdfast-revocation-1 CLUSTER UNTIL SUBJECT,SUBJECT SIGNATURE CERTIFICATE CERTIFICATE
+ * </pre>
+ *
+ * <p>The signature (SHA256withECDSA, base64) is over the first four words and the blanks between them;
+ * the certificates (DER, base64) are the operator's and its issuer's.
+ *
+ * @param subjects whose certificates, sorted: {@code agent/ID}, {@code node/l1}, {@code issuer/l1}
+ * @param until those that begin then or before; whole seconds
+ * @param text the line
+ */
+public record Revocation(List<String> subjects, Instant until, String text) {
+
+    private static final Pattern SUBJECT =
+            Pattern.compile(
+                    "(node|storage|agent|operator|portal|rehearsal|issuer)/[A-Za-z0-9._@-]{1,100}");
+
+    /** Copies the list. */
+    public Revocation {
+        subjects = List.copyOf(subjects);
+    }
+
+    /**
+     * Signs one, with the clock's time.
+     *
+     * @param operator who revokes
+     */
+    public static Revocation sign(
+            TlsMaterial operator, Collection<String> subjects, InstantSource clock) {
+        Instant until = clock.instant().truncatedTo(ChronoUnit.SECONDS);
+        List<String> sorted = List.copyOf(new TreeSet<>(subjects));
+        String said =
+                String.join(
+                        " ",
+                        RevocationLine.MAGIC,
+                        operator.identity().cluster().toString(),
+                        until.toString(),
+                        String.join(",", sorted));
+        try {
+            Signature signature = Signature.getInstance("SHA256withECDSA");
+            signature.initSign(operator.key());
+            signature.update(said.getBytes(StandardCharsets.US_ASCII));
+            List<String> words = new ArrayList<>(List.of(said, base64(signature.sign())));
+            for (X509Certificate certificate : operator.chain()) {
+                words.add(base64(certificate.getEncoded()));
+            }
+            return new Revocation(sorted, until, String.join(" ", words));
+        } catch (GeneralSecurityException e) {
+            throw new IllegalStateException("Cannot sign as " + operator.identity(), e);
+        }
+    }
+
+    /**
+     * Reads and checks one.
+     *
+     * @throws CertificateException when no operator of the cluster has signed it
+     * @throws FormatException when it is no revocation at all
+     */
+    static Revocation verify(String text, PeerVerifier verifier, Instant now)
+            throws CertificateException {
+        RevocationLine line =
+                RevocationLine.parse(text)
+                        .filter(parsed -> parsed.proof().size() > 1)
+                        .orElseThrow(() ->
+                                refused(
+                                        text,
+                                        RevocationLine.MAGIC
+                                                + " CLUSTER UNTIL SUBJECTS SIGNATURE CERTIFICATES"));
+        List<String> subjects = line.subjects();
+        if (!subjects.stream().allMatch(s -> SUBJECT.matcher(s).matches())) {
+            throw refused(String.join(",", subjects), "subjects such as node/l1");
+        }
+        try {
+            List<X509Certificate> signer = new ArrayList<>();
+            for (String word : line.proof().subList(1, line.proof().size())) {
+                signer.add(
+                        (X509Certificate)
+                                CertificateFactory.getInstance("X.509")
+                                        .generateCertificate(
+                                                new ByteArrayInputStream(
+                                                        Base64.getDecoder().decode(word))));
+            }
+            PeerVerifier.Verified verified = verifier.verify(signer, now);
+            PeerIdentity who = verified.identity();
+            Signature signature = Signature.getInstance("SHA256withECDSA");
+            signature.initVerify(signer.get(0));
+            signature.update(line.said().getBytes(StandardCharsets.US_ASCII));
+            if (!who.role().equals(PeerIdentity.OPERATOR)
+                    || !line.cluster().equals(who.cluster().toString())
+                    || !signature.verify(Base64.getDecoder().decode(line.proof().getFirst()))) {
+                throw new CertificateException(
+                        "Refused the revocation of "
+                                + subjects
+                                + ": no operator of this cluster has signed it");
+            }
+            boolean ofServers = !subjects.stream().allMatch(s -> s.matches("(agent|operator)/.*"));
+            if (!verified.rights().may(ofServers ? Permission.ADMINISTER : Permission.REVOKE)) {
+                throw new CertificateException(
+                        "Refused the revocation of "
+                                + subjects
+                                + ": "
+                                + who.id()
+                                + " ("
+                                + verified.rights().title()
+                                + ") may not revoke them");
+            }
+            return new Revocation(subjects, line.until(), text);
+        } catch (CertificateException e) {
+            throw e;
+        } catch (GeneralSecurityException | IllegalArgumentException e) {
+            throw refused(text, "a signed revocation (" + e.getMessage() + ")");
+        }
+    }
+
+    private static FormatException refused(String text, String expected) {
+        return new FormatException(
+                "revocation", text.length() > 100 ? text.substring(0, 100) : text, 0, expected);
+    }
+
+    private static String base64(byte[] bytes) {
+        return Base64.getEncoder().encodeToString(bytes);
+    }
+}

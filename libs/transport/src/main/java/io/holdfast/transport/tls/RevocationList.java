@@ -1,0 +1,190 @@
+package io.holdfast.transport.tls;
+
+import io.holdfast.common.DurableFile;
+import io.holdfast.standard.FormatException;
+import java.io.IOException;
+import java.nio.charset.StandardCharsets;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.security.MessageDigest;
+import java.security.NoSuchAlgorithmException;
+import java.security.cert.CertificateException;
+import java.time.Duration;
+import java.time.Instant;
+import java.util.Collection;
+import java.util.HexFormat;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.TreeMap;
+import java.util.function.Predicate;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * What this process knows to be revoked: a file of signed lines ({@link Revocation}) that only grows, so
+ * that a revoked certificate stays revoked when the process starts again and nobody can be asked.
+ * Thread-safe.
+ */
+public final class RevocationList implements Revocations {
+    /** One that is signed for a later time than this from now on is refused: it would hold for ever. */
+    private static final Duration AHEAD = Duration.ofMinutes(10);
+
+    private static final String AGENT = PeerIdentity.AGENT + "/";
+    private static final int MAX = 20_000;
+    private static final Logger log = LoggerFactory.getLogger(RevocationList.class);
+
+    private final Path file;
+    private final TlsMaterial tls;
+    private volatile Known known = new Known(Map.of(), List.of());
+    private volatile long version;
+    private volatile boolean current = true;
+    private volatile Predicate<String> isClient = _ -> true;
+
+    private record Known(Map<String, Instant> until, List<Revocation> all) {}
+
+    private RevocationList(Path file, TlsMaterial tls) {
+        this.file = file;
+        this.tls = tls;
+    }
+
+    /**
+     * Opens the file, or begins an empty list where there is none. A line that cannot be read is left out
+     * and logged: the record brings it back, and a damaged file must keep nobody from starting.
+     *
+     * @param tls says whose operators may revoke
+     */
+    public static RevocationList open(Path file, TlsMaterial tls) throws IOException {
+        RevocationList list = new RevocationList(file, tls);
+        if (!Files.notExists(file)) {
+            list.known = list.with(Files.readAllLines(file, StandardCharsets.US_ASCII), false);
+        }
+        return list;
+    }
+
+    /**
+     * Adds what is new in these lines, durably. What no operator has signed is logged and passed over.
+     *
+     * @return whether more is revoked now
+     */
+    public synchronized boolean learn(Collection<String> lines) throws IOException {
+        List<String> had = texts();
+        if (had.containsAll(lines)) {
+            return false;
+        }
+        Known next = with(lines, true);
+        if (next.until().equals(known.until())) {
+            return false;
+        }
+        DurableFile.write(
+                file,
+                String.join("\n", next.all().stream().map(Revocation::text).toList())
+                        .getBytes(StandardCharsets.US_ASCII));
+        known = next;
+        version++;
+        log.info("Revoked: {}", next.until());
+        return true;
+    }
+
+    private Known with(Collection<String> lines, boolean asNews) {
+        Map<String, Instant> until = new TreeMap<>(known.until());
+        List<Revocation> all = new java.util.ArrayList<>(known.all());
+        for (String line : lines) {
+            try {
+                Revocation one = Revocation.verify(line, tls.verifier(), tls.clock().instant());
+                if (asNews && one.until().isAfter(tls.clock().instant().plus(AHEAD))) {
+                    log.warn(
+                            "A revocation of {} for {} is not obeyed", one.subjects(), one.until());
+                } else if (all.size() >= MAX) {
+                    log.warn("No more than {} revocations are kept", MAX);
+                } else if (one.subjects().stream().anyMatch(s -> isNews(until, s, one.until()))) {
+                    one.subjects().forEach(s -> until.merge(s, one.until(), RevocationList::later));
+                    all.add(one);
+                }
+            } catch (CertificateException | FormatException e) {
+                log.warn("{}", e.getMessage());
+            }
+        }
+        all.removeIf(r -> r.subjects().stream().allMatch(s -> isPassed(until, s, r.until())));
+        return new Known(Map.copyOf(until), List.copyOf(all));
+    }
+
+    private static boolean isNews(Map<String, Instant> until, String subject, Instant at) {
+        Instant had = until.get(subject);
+        return had == null || had.isBefore(at);
+    }
+
+    private static boolean isPassed(Map<String, Instant> until, String subject, Instant at) {
+        Instant newest = until.get(subject);
+        return newest != null && newest.isAfter(at);
+    }
+
+    private static Instant later(Instant a, Instant b) {
+        return a.isAfter(b) ? a : b;
+    }
+
+    /** The signed lines, to be passed on. */
+    public List<String> texts() {
+        return known.all().stream().map(Revocation::text).toList();
+    }
+
+    /** Equal for lists that revoke the same. */
+    public String digest() {
+        try {
+            return HexFormat.of()
+                    .formatHex(
+                            MessageDigest.getInstance("SHA-256")
+                                    .digest(
+                                            new TreeMap<>(known.until())
+                                                    .toString()
+                                                    .getBytes(StandardCharsets.US_ASCII)));
+        } catch (NoSuchAlgorithmException e) {
+            throw new IllegalStateException("This JDK has no SHA-256", e);
+        }
+    }
+
+    @Override
+    public Optional<Instant> until(String subject) {
+        return Optional.ofNullable(known.until().get(subject));
+    }
+
+    /**
+     * Refuses from now on, while it {@link #isCurrent}, the agents of clients that are not there: nobody could revoke them.
+     * To be said again when a client has gone, so that its connections end.
+     *
+     * @param there whether the record has the client with this id; asked on every call
+     */
+    public synchronized void clients(Predicate<String> there) {
+        isClient = there;
+        version++;
+    }
+
+    @Override
+    public void check(String subject, Instant begins) throws CertificateException {
+        Revocations.super.check(subject, begins);
+        if (current
+                && subject.startsWith(AGENT)
+                && !isClient.test(subject.substring(AGENT.length()))) {
+            throw new CertificateException(
+                    "Refused "
+                            + subject
+                            + ": this cluster has no such client. If it was removed by mistake,"
+                            + " add it anew");
+        }
+    }
+
+    @Override
+    public long version() {
+        return version;
+    }
+
+    @Override
+    public boolean isCurrent() {
+        return current;
+    }
+
+    /** Says whether the cluster's record was read; a new list counts as current. */
+    public void current(boolean now) {
+        current = now;
+    }
+}

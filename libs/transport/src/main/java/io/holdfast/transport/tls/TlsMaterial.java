@@ -1,0 +1,548 @@
+package io.holdfast.transport.tls;
+
+import io.holdfast.common.Alarms;
+import io.holdfast.transport.pki.Credentials;
+import io.holdfast.transport.pki.Pem;
+import io.holdfast.transport.pki.ScreenedCertificates;
+import java.io.IOException;
+import java.net.Socket;
+import java.nio.file.Path;
+import java.security.GeneralSecurityException;
+import java.security.Principal;
+import java.security.PrivateKey;
+import java.security.PublicKey;
+import java.security.SecureRandom;
+import java.security.Signature;
+import java.security.cert.CertificateException;
+import java.security.cert.X509Certificate;
+import java.time.Instant;
+import java.time.InstantSource;
+import java.util.Arrays;
+import java.util.List;
+import java.util.Optional;
+import java.util.Set;
+import java.util.function.Function;
+import java.util.function.Predicate;
+import java.util.stream.Stream;
+import javax.net.ssl.KeyManager;
+import javax.net.ssl.SSLContext;
+import javax.net.ssl.SSLEngine;
+import javax.net.ssl.TrustManager;
+import javax.net.ssl.X509ExtendedKeyManager;
+import javax.net.ssl.X509ExtendedTrustManager;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Keys and trust of one process: {@code ca.pem} (the cluster's root), {@code cert.pem} (own
+ * certificate, then the issuing authorities') and {@code key.pem} (PKCS#8) of a folder. The key stays; its
+ * certificate may be renewed while servers and channels use it ({@link #renew}): each new connection
+ * presents the newest. Thread-safe.
+ */
+public final class TlsMaterial {
+    private static final Logger log = LoggerFactory.getLogger(TlsMaterial.class);
+    private static final Complaints COMPLAINTS = new Complaints(log, System::nanoTime);
+
+    /** For how long a client resumes a session. */
+    static final int RESUME_SECONDS = 5;
+
+    static {
+        // No process hears from a peer before it has its own keys.
+        ScreenedCertificates.install();
+    }
+
+    private final X509Certificate root;
+    private final PrivateKey key;
+    private final PeerIdentity identity;
+    private final InstantSource clock;
+    private final PeerVerifier verifier;
+    private final Optional<Path> folder;
+    private volatile List<X509Certificate> chain;
+    private volatile Revocations revocations = Revocations.NONE;
+    private volatile long renewals;
+
+    private TlsMaterial(Credentials credentials, InstantSource clock, Optional<Path> folder)
+            throws CertificateException {
+        this.root = credentials.root();
+        this.chain = credentials.chain();
+        this.key = credentials.key();
+        this.clock = clock;
+        this.folder = folder;
+        this.identity = PeerIdentity.from(chain.get(0));
+        this.verifier = new PeerVerifier(root, identity.cluster());
+    }
+
+    /**
+     * Loads a folder, with the system's clock.
+     *
+     * @throws IOException when a file is missing or unreadable, when key and certificate do not fit,
+     *     or when the certificate names no identity; expiry is judged by the peers, not here
+     */
+    public static TlsMaterial load(Path folder) throws IOException {
+        return load(folder, InstantSource.system());
+    }
+
+    /** Loads a folder; {@code clock} decides what has expired. */
+    public static TlsMaterial load(Path folder, InstantSource clock) throws IOException {
+        Credentials credentials =
+                new Credentials(
+                        Pem.readCertificates(folder.resolve("ca.pem")).get(0),
+                        Pem.readCertificates(folder.resolve("cert.pem")),
+                        Pem.readKey(folder.resolve("key.pem")));
+        try {
+            requirePair(credentials.chain().get(0).getPublicKey(), credentials.key());
+            return new TlsMaterial(credentials, clock, Optional.of(folder));
+        } catch (GeneralSecurityException | IllegalArgumentException e) {
+            throw new IOException("TLS folder " + folder + " is not usable: " + e.getMessage(), e);
+        }
+    }
+
+    /** Material from memory. @throws CertificateException when the certificate has no identity */
+    public static TlsMaterial of(Credentials credentials, InstantSource clock)
+            throws CertificateException {
+        return new TlsMaterial(credentials, clock, Optional.empty());
+    }
+
+    /** Who this process is. */
+    public PeerIdentity identity() {
+        return identity;
+    }
+
+    /** The cluster's root certificate. */
+    public X509Certificate root() {
+        return root;
+    }
+
+    /** Own certificate, the newest, then the issuing authorities'. */
+    public List<X509Certificate> chain() {
+        return chain;
+    }
+
+    /** The folder that it was loaded from; empty for material from memory. */
+    public Optional<Path> folder() {
+        return folder;
+    }
+
+    /** Own private key. */
+    public PrivateKey key() {
+        return key;
+    }
+
+    /** From now on peers whose certificates are revoked there are refused. */
+    public void obey(Revocations newest) {
+        revocations = newest;
+    }
+
+    /** Whose certificates are refused, on every call. */
+    public Revocations revocations() {
+        return revocations;
+    }
+
+    /** Rises when the certificate was renewed or more was revoked: connections begin anew. */
+    public long version() {
+        return renewals + revocations.version();
+    }
+
+    /**
+     * Takes a renewed certificate of the same key and identity, durably where this was loaded from a
+     * folder. It proves itself, so it does not matter who brings it.
+     *
+     * @return false when it does not end later than the present one, which is good
+     * @throws CertificateException when it is another's, or not valid now; nothing has changed
+     */
+    public synchronized boolean renew(List<X509Certificate> renewed)
+            throws CertificateException, IOException {
+        Instant now = clock.instant();
+        PeerVerifier.Verified next = verifier.verify(renewed, now);
+        next.requireValidAt(now);
+        next.requireNotRevoked(revocations);
+        if (!next.identity().equals(identity)
+                || !renewed.get(0).getPublicKey().equals(chain.get(0).getPublicKey())) {
+            throw new CertificateException(
+                    "Refused a renewed certificate of "
+                            + next.identity()
+                            + ": this is "
+                            + identity
+                            + ", and its key stays");
+        }
+        if (isGood(now) && !next.notAfter().isAfter(verifier.verify(chain, now).notAfter())) {
+            return false;
+        }
+        if (folder.isPresent()) {
+            Pem.writeCertificates(folder.get().resolve("cert.pem"), renewed);
+        }
+        chain = List.copyOf(renewed);
+        renewals++;
+        log.info("The certificate of {} is renewed until {}", identity, next.notAfter());
+        return true;
+    }
+
+    private boolean isGood(Instant now) {
+        try {
+            PeerVerifier.Verified present = verifier.verify(chain, now);
+            present.requireValidAt(now);
+            present.requireNotRevoked(revocations);
+            return true;
+        } catch (CertificateException e) {
+            return false;
+        }
+    }
+
+    /** Who a peer is. @throws CertificateException when it is none, or none now */
+    public PeerIdentity judge(List<X509Certificate> peer) throws CertificateException {
+        PeerVerifier.Verified verified = verifier.verify(peer, clock.instant());
+        verified.requireValidAt(clock.instant());
+        verified.requireNotRevoked(revocations);
+        return verified.identity();
+    }
+
+    /**
+     * Reads an operator's signed revocation.
+     *
+     * @throws CertificateException when no operator of this cluster has signed it
+     */
+    public Revocation revocation(String signed) throws CertificateException {
+        return Revocation.verify(signed, verifier, clock.instant());
+    }
+
+    /** What decides about expiry. */
+    public InstantSource clock() {
+        return clock;
+    }
+
+    PeerVerifier verifier() {
+        return verifier;
+    }
+
+    /** A JDK TLS context that accepts this cluster's peers in these roles. It compares identities, not host names. */
+    public SSLContext sslContext(Set<String> roles) {
+        try {
+            SSLContext context = SSLContext.getInstance("TLSv1.3");
+            context.init(
+                    new KeyManager[] {keyManager()},
+                    new TrustManager[] {trustManager(roles)},
+                    new SecureRandom());
+            // A resumed session would not look at the server's certificate again.
+            context.getClientSessionContext().setSessionTimeout(RESUME_SECONDS);
+            return context;
+        } catch (GeneralSecurityException e) {
+            throw new IllegalStateException("This JDK cannot speak TLS 1.3", e);
+        }
+    }
+
+    /** For newcomers, who know only a fingerprint of the root: presents that after the own certificates. */
+    public KeyManager keyManagerWithRoot() {
+        return new OwnKey(List.of(root));
+    }
+
+    /**
+     * The TLS of a newcomer, who has no certificate: trusts the nodes of one cluster.
+     *
+     * @param isRoot knows that cluster's root, which a node has to present last
+     */
+    public static SSLContext ofNewcomer(Predicate<X509Certificate> isRoot, InstantSource clock) {
+        TrustManager nodes =
+                new IdentityTrustManager((peers, _) -> {
+                    if (!isRoot.test(peers.getLast())) {
+                        throw new CertificateException("it is no node of the cluster that invites");
+                    }
+                    PeerVerifier.Verified peer =
+                            new PeerVerifier(
+                                            peers.getLast(),
+                                            PeerIdentity.from(peers.getFirst()).cluster())
+                                    .verify(peers, clock.instant());
+                    peer.requireValidAt(clock.instant());
+                    requireRole(peer.identity(), Set.of(PeerIdentity.NODE));
+                });
+        try {
+            SSLContext context = SSLContext.getInstance("TLSv1.3");
+            context.init(new KeyManager[0], new TrustManager[] {nodes}, new SecureRandom());
+            return context;
+        } catch (GeneralSecurityException e) {
+            throw new IllegalStateException("This JDK cannot speak TLS 1.3", e);
+        }
+    }
+
+    /** Presents the own certificate, on each new connection the newest. */
+    public KeyManager keyManager() {
+        return new OwnKey(List.of());
+    }
+
+    /** Trusts whoever has this key, whatever its certificate says. */
+    X509ExtendedTrustManager trustManager(PublicKey expected) {
+        return new IdentityTrustManager((peers, _) -> {
+            if (!peers.get(0).getPublicKey().equals(expected)) {
+                throw new CertificateException(
+                        "Refused peer '"
+                                + peers.get(0).getSubjectX500Principal()
+                                + "': it has not the key that is recorded");
+            }
+        });
+    }
+
+    /**
+     * Trusts peers of the same cluster whose certificates are valid and not revoked, and whose role is among
+     * {@code roles}; on both ends, whatever their host names. It is asked before the peer has proven its key, so what it
+     * refuses must not be held against the certificate's owner.
+     */
+    public X509ExtendedTrustManager trustManager(Set<String> roles) {
+        Set<String> expected = Set.copyOf(roles);
+        return new IdentityTrustManager((peers, _) -> identify(peers, expected));
+    }
+
+    /** Whom one means by an address. */
+    public interface Meant {
+        /** The id in the certificate of whoever answers there; empty where anybody of the role may. */
+        Optional<String> at(@Nullable String host, int port);
+    }
+
+    /**
+     * The same for one role; whoever is dialled must also be whom one means.
+     *
+     * @param twin the key of another one with the same name, who is not meant: a client's agent at the other site
+     * @param alarms told of the address at which another one answered. Not of that one: whoever has the address can pass a
+     *     connection on to anybody
+     */
+    public X509ExtendedTrustManager trustManager(
+            String role, Meant meant, Optional<PublicKey> twin, Alarms alarms) {
+        Set<String> roles = Set.of(role);
+        return new IdentityTrustManager((peers, dialled) -> {
+            PeerIdentity peer = identify(peers, roles);
+            if (dialled == null) {
+                return;
+            }
+            Optional<String> id = meant.at(dialled.getPeerHost(), dialled.getPeerPort());
+            boolean isTwin = twin.filter(peers.getFirst().getPublicKey()::equals).isPresent();
+            if (id.isPresent() && (isTwin || !id.get().equals(peer.id()))) {
+                String address = dialled.getPeerHost() + ":" + dialled.getPeerPort();
+                String message =
+                        "Refused "
+                                + peer
+                                + (isTwin ? " of the other site" : "")
+                                + ": it answered at "
+                                + address
+                                + " in the place of "
+                                + role
+                                + " "
+                                + id.get()
+                                + ". It has taken that address, or who has it passes calls on";
+                alarms.raise("address " + address, Alarms.WRONG_IDENTITY, message);
+                throw new CertificateException(message);
+            }
+        });
+    }
+
+    private PeerIdentity identify(List<X509Certificate> peers, Set<String> expected)
+            throws CertificateException {
+        PeerIdentity peer = judge(peers);
+        requireRole(peer, expected);
+        return peer;
+    }
+
+    private static void requireRole(PeerIdentity peer, Set<String> expected)
+            throws CertificateException {
+        if (!expected.contains(peer.role())) {
+            throw new CertificateException(
+                    "Refused peer "
+                            + peer
+                            + ": its role is "
+                            + peer.role()
+                            + ", expected one of "
+                            + expected);
+        }
+    }
+
+    /**
+     * Who signed something, by the certificates that came with it.
+     *
+     * @param chain its certificate, then the issuing authority's
+     * @throws CertificateException when it is nobody of this cluster, of no such role, or not valid now
+     */
+    public PeerIdentity signer(List<X509Certificate> chain, String role)
+            throws CertificateException {
+        return identify(chain, Set.of(role));
+    }
+
+    /**
+     * For gRPC servers: refuses foreign certificates in the handshake, but leaves dates and roles to
+     * {@link PeerInterceptor}, whose refusal reaches the caller in words.
+     *
+     * @param refusal makes what is thrown of the reason, so that the alert can name the certificate
+     */
+    X509ExtendedTrustManager clusterTrustManager(
+            Function<CertificateException, CertificateException> refusal) {
+        return new IdentityTrustManager((peers, _) -> {
+            try {
+                var _ = verifier.verify(peers, clock.instant());
+            } catch (CertificateException e) {
+                COMPLAINTS.tell("Handshake refused: " + e.getMessage());
+                throw refusal.apply(e);
+            }
+        });
+    }
+
+    private static void requirePair(PublicKey publicKey, PrivateKey privateKey)
+            throws GeneralSecurityException {
+        String algorithm =
+                switch (publicKey.getAlgorithm()) {
+                    case "EC" -> "SHA256withECDSA";
+                    case "RSA" -> "SHA256withRSA";
+                    default -> publicKey.getAlgorithm();
+                };
+        byte[] probe = {1, 2, 3};
+        Signature signature = Signature.getInstance(algorithm);
+        signature.initSign(privateKey);
+        signature.update(probe);
+        byte[] signed = signature.sign();
+        signature.initVerify(publicKey);
+        signature.update(probe);
+        if (!signature.verify(signed)) {
+            throw new CertificateException("key.pem is not the key of the certificate in cert.pem");
+        }
+    }
+
+    /** Names the identity only. */
+    @Override
+    public String toString() {
+        return "TlsMaterial[" + identity + "]";
+    }
+
+    /** The own key, under one name. */
+    private final class OwnKey extends X509ExtendedKeyManager {
+        private static final String ALIAS = "own";
+        private final List<X509Certificate> above;
+
+        OwnKey(List<X509Certificate> above) {
+            this.above = above;
+        }
+
+        /** Key types are written {@code EC}, {@code EC_EC}, {@code EC_RSA}. */
+        private boolean fits(String keyType) {
+            return keyType.equals(key.getAlgorithm())
+                    || keyType.startsWith(key.getAlgorithm() + "_");
+        }
+
+        private @Nullable String alias(String... keyTypes) {
+            return Arrays.stream(keyTypes).anyMatch(this::fits) ? ALIAS : null;
+        }
+
+        @Override
+        public String @Nullable [] getClientAliases(String type, Principal @Nullable [] issuers) {
+            return fits(type) ? new String[] {ALIAS} : null;
+        }
+
+        @Override
+        public String @Nullable [] getServerAliases(String type, Principal @Nullable [] issuers) {
+            return getClientAliases(type, issuers);
+        }
+
+        @Override
+        public @Nullable String chooseClientAlias(
+                String[] types, Principal @Nullable [] issuers, @Nullable Socket socket) {
+            return alias(types);
+        }
+
+        @Override
+        public @Nullable String chooseServerAlias(
+                String type, Principal @Nullable [] issuers, @Nullable Socket socket) {
+            return alias(type);
+        }
+
+        @Override
+        public @Nullable String chooseEngineClientAlias(
+                String[] types, Principal @Nullable [] issuers, @Nullable SSLEngine engine) {
+            return alias(types);
+        }
+
+        @Override
+        public @Nullable String chooseEngineServerAlias(
+                String type, Principal @Nullable [] issuers, @Nullable SSLEngine engine) {
+            return alias(type);
+        }
+
+        @Override
+        public X509Certificate[] getCertificateChain(String alias) {
+            return Stream.concat(chain.stream(), above.stream()).toArray(X509Certificate[]::new);
+        }
+
+        @Override
+        public PrivateKey getPrivateKey(String alias) {
+            return key;
+        }
+    }
+
+    private interface Judge {
+        /** @param dialled the connection, at the end that made it */
+        void judge(List<X509Certificate> peers, @Nullable SSLEngine dialled)
+                throws CertificateException;
+    }
+
+    /** Being an extended trust manager, it takes the place of the check of host names. */
+    private static final class IdentityTrustManager extends X509ExtendedTrustManager {
+        private final Judge judge;
+
+        IdentityTrustManager(Judge judge) {
+            this.judge = judge;
+        }
+
+        private void check(X509Certificate[] peers) throws CertificateException {
+            judge.judge(List.of(peers), null);
+        }
+
+        @Override
+        public void checkClientTrusted(X509Certificate[] peers, String type, Socket socket)
+                throws CertificateException {
+            check(peers);
+        }
+
+        @Override
+        public void checkServerTrusted(X509Certificate[] peers, String type, Socket socket)
+                throws CertificateException {
+            check(peers);
+        }
+
+        @Override
+        public void checkClientTrusted(X509Certificate[] peers, String type, SSLEngine engine)
+                throws CertificateException {
+            check(peers);
+        }
+
+        @Override
+        public void checkServerTrusted(X509Certificate[] peers, String type, SSLEngine engine)
+                throws CertificateException {
+            judge.judge(List.of(peers), engine);
+        }
+
+        @Override
+        public void checkClientTrusted(X509Certificate[] peers, String type)
+                throws CertificateException {
+            check(peers);
+        }
+
+        @Override
+        public void checkServerTrusted(X509Certificate[] peers, String type)
+                throws CertificateException {
+            check(peers);
+        }
+
+        @Override
+        public X509Certificate[] getAcceptedIssuers() {
+            return new X509Certificate[0];
+        }
+    }
+
+    /**
+     * Refuses certificates by their size, before they are parsed. Each of ours has less than a kilobyte.
+     *
+     * @param bytes of all that a peer shows, in DER
+     * @throws CertificateException for more than any chain of a cluster has
+     */
+    public static void requireSmallChain(long bytes) throws CertificateException {
+        int most = 8 << 10;
+        if (bytes > most) {
+            throw new CertificateException(
+                    "Refused certificates of " + bytes + " bytes: a chain has at most " + most);
+        }
+    }
+}

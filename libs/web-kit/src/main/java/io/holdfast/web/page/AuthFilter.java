@@ -1,0 +1,105 @@
+package io.holdfast.web.page;
+
+import io.holdfast.web.http.Browsers;
+import io.micronaut.context.event.BeanCreatedEvent;
+import io.micronaut.context.event.BeanCreatedEventListener;
+import io.micronaut.core.annotation.Order;
+import io.micronaut.core.convert.ArgumentConversionContext;
+import io.micronaut.http.HttpRequest;
+import io.micronaut.http.HttpResponse;
+import io.micronaut.http.MutableHttpResponse;
+import io.micronaut.http.annotation.Body;
+import io.micronaut.http.annotation.RequestFilter;
+import io.micronaut.http.annotation.ResponseFilter;
+import io.micronaut.http.bind.binders.PostponedRequestArgumentBinder;
+import io.micronaut.http.bind.binders.TypedRequestArgumentBinder;
+import io.micronaut.http.server.netty.NettyServerCustomizer;
+import io.micronaut.scheduling.TaskExecutors;
+import io.micronaut.scheduling.annotation.ExecuteOn;
+import java.util.Optional;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Authenticates each request of a browser and checks it for cross-site forgery, before a page sees it. The console and the portal each
+ * declare a subclass of this and of its nested classes as beans.
+ */
+public abstract class AuthFilter<E extends Exchange> {
+    private static final String ATTRIBUTE = "holdfast.exchange";
+
+    private final Class<E> type;
+
+    protected AuthFilter(Class<E> type) {
+        this.type = type;
+    }
+
+    /** Returns the exchange of a request that has reached the filter. */
+    public static <E extends Exchange> Optional<E> exchange(HttpRequest<?> request, Class<E> type) {
+        return request.getAttribute(ATTRIBUTE, type);
+    }
+
+    protected abstract E begin(HttpRequest<?> request);
+
+    /** Returns a refusal, or empty if the body may be read. */
+    protected abstract Optional<HttpResponse<?>> admit(E exchange);
+
+    /** Returns a redirect to send instead of a page that needs a session. */
+    protected Optional<HttpResponse<?>> redirect(E exchange) {
+        return Optional.empty();
+    }
+
+    /** Called before the response is sent. */
+    protected void finish(E exchange) {}
+
+    /** Runs before any of the body is buffered. */
+    @RequestFilter
+    @Order(1)
+    @ExecuteOn(TaskExecutors.BLOCKING)
+    public Optional<HttpResponse<?>> checkHeaders(HttpRequest<?> request) {
+        E exchange = begin(request);
+        request.setAttribute(ATTRIBUTE, exchange);
+        return exchange.isForged() ? Optional.of(exchange.refuseForged()) : admit(exchange);
+    }
+
+    /** Reads the form and checks its CSRF token. */
+    @RequestFilter
+    @Order(2)
+    @ExecuteOn(TaskExecutors.BLOCKING)
+    public Optional<HttpResponse<?>> checkBody(
+            HttpRequest<?> request, @Body byte @Nullable [] body) {
+        E exchange = exchange(request, type).orElseThrow();
+        exchange.read(body == null ? new byte[0] : body);
+        if (exchange.isOpen()) {
+            return Optional.empty();
+        }
+        return exchange.reads() ? redirect(exchange) : exchange.stopWithoutToken();
+    }
+
+    /** Adds the security headers. */
+    @ResponseFilter
+    @Order(0)
+    public void seal(HttpRequest<?> request, MutableHttpResponse<?> response) {
+        exchange(request, type).ifPresent(this::finish);
+        Exchange.seal(response);
+    }
+
+    /** Passes the exchange to controller methods. */
+    public interface ExchangeBinder<T extends Exchange>
+            extends TypedRequestArgumentBinder<T>, PostponedRequestArgumentBinder<T> {
+        @Override
+        default BindingResult<T> bind(
+                ArgumentConversionContext<T> context, HttpRequest<?> request) {
+            return () -> exchange(request, argumentType().getType());
+        }
+    }
+
+    /** Installs the limits on browsers' connections. */
+    public abstract static class LimitsInstaller
+            implements BeanCreatedEventListener<NettyServerCustomizer.Registry> {
+        @Override
+        public NettyServerCustomizer.Registry onCreated(
+                BeanCreatedEvent<NettyServerCustomizer.Registry> event) {
+            event.getBean().register(new Browsers());
+            return event.getBean();
+        }
+    }
+}

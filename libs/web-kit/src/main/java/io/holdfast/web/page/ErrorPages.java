@@ -1,0 +1,87 @@
+package io.holdfast.web.page;
+
+import com.google.common.base.Throwables;
+import io.holdfast.node.api.ApiException;
+import io.holdfast.standard.FormatException;
+import io.micronaut.core.convert.exceptions.ConversionErrorException;
+import io.micronaut.http.HttpResponse;
+import io.micronaut.http.HttpStatus;
+import io.micronaut.http.exceptions.HttpException;
+import io.micronaut.http.exceptions.HttpStatusException;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/** Turns an exception or an unknown address into an error page. */
+public final class ErrorPages {
+    private static final Logger LOG = LoggerFactory.getLogger(ErrorPages.class);
+
+    private ErrorPages() {}
+
+    /**
+     * What it says.
+     *
+     * @param framed whether menu and site line can be shown around it
+     */
+    public record Shown(String title, String what, String next, boolean framed) {}
+
+    /** The first words about a request that has no result: what is certainly not done, and what may be, stay apart. */
+    public static String title(ApiException e) {
+        if (e.isWaiting()) {
+            return "That waits for a second person";
+        }
+        return switch (e.kind()) {
+            case NOT_FOUND -> "That is not here";
+            case UNKNOWN -> "It is not known whether that was done";
+            case UNAVAILABLE -> "That is not possible right now";
+            case FAILED -> "That has failed";
+            default -> "Refused: nothing was done";
+        };
+    }
+
+    /**
+     * The page for what was thrown.
+     *
+     * @param server whose log gets a bug: {@code node l1}
+     */
+    public static HttpResponse<?> answer(Exchange visit, Throwable thrown, String server) {
+        for (Throwable cause : Throwables.getCausalChain(thrown)) {
+            if (cause instanceof ApiException e) {
+                return visit.problem(
+                        HttpStatus.valueOf(e.httpStatus()),
+                        title(e),
+                        String.valueOf(e.getMessage()),
+                        e.next());
+            }
+            if (cause instanceof FormatException || cause instanceof HttpException) {
+                return visit.problem(
+                        cause instanceof HttpStatusException e
+                                ? e.getStatus()
+                                : HttpStatus.BAD_REQUEST,
+                        "That is not understood",
+                        String.valueOf(cause.getMessage()),
+                        "Go back and correct it.");
+            }
+            if (cause instanceof ConversionErrorException) {
+                return notFound(visit);
+            }
+        }
+        // Strangers write nothing into the log.
+        (visit.isSignedIn() ? LOG.atError() : LOG.atDebug())
+                .setCause(thrown)
+                .log("Page {} has failed", visit.request().getUri().getRawPath());
+        return visit.problem(
+                HttpStatus.INTERNAL_SERVER_ERROR,
+                "This page has failed",
+                "This is a bug in Holdfast. What you asked for may have been done.",
+                "The log of " + server + " has the details.");
+    }
+
+    /** The page for an address that nothing has. */
+    public static HttpResponse<?> notFound(Exchange visit) {
+        return visit.problem(
+                HttpStatus.NOT_FOUND,
+                "That is not here",
+                "Nothing has the address " + visit.request().getPath() + ".",
+                "It may have been removed, or have expired.");
+    }
+}

@@ -1,0 +1,49 @@
+package io.holdfast.web.page;
+
+import io.holdfast.node.api.PortalApi;
+import io.micronaut.http.HttpRequest;
+import io.micronaut.http.cookie.Cookie;
+import io.micronaut.http.cookie.SameSite;
+import io.nayuki.qrcodegen.QrCode;
+
+/** Cookies and password fields of the sign-in forms. */
+public final class SignInForms {
+    private SignInForms() {}
+
+    /** The value of a cookie; empty without it. */
+    public static String cookie(HttpRequest<?> request, String name) {
+        return request.getCookies().findCookie(name).map(Cookie::getValue).orElse("");
+    }
+
+    /** Lax, so that it comes along from a mail and from the provider; forms have their own proof. */
+    public static Cookie cookie(String name, String value) {
+        return Cookie.of(name, value).path("/").secure(true).httpOnly(true).sameSite(SameSite.Lax);
+    }
+
+    /** The new password of a form, which has it twice. */
+    public static String chosen(Exchange visit) throws Denied {
+        if (!visit.field("new").equals(visit.field("again"))) {
+            throw new Denied("The two new passwords differ.");
+        }
+        return visit.field("new");
+    }
+
+    /** A second factor that is to be scanned; {@code error} may be empty. */
+    public record Scan(PortalApi.Draft draft, QrCode code, String error) {
+        /** With the code of a draft. */
+        public Scan(PortalApi.Draft draft, String error) {
+            this(draft, QrCode.encodeText(draft.uri(), QrCode.Ecc.MEDIUM), error);
+        }
+
+        /** The dark squares, as a path of SVG. */
+        public String path() {
+            StringBuilder path = new StringBuilder();
+            for (int y = 0; y < code.size; y++) {
+                for (int x = 0; x < code.size; x++) {
+                    path.append(code.getModule(x, y) ? "M" + x + " " + y + "h1v1h-1z" : "");
+                }
+            }
+            return path.toString();
+        }
+    }
+}

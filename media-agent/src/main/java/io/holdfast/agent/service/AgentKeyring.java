@@ -1,0 +1,70 @@
+package io.holdfast.agent.service;
+
+import io.holdfast.agent.config.AgentKeys;
+import io.holdfast.agent.orders.DomainMoves;
+import io.holdfast.agent.proto.v1.DomainMove;
+import io.holdfast.agent.proto.v1.DomainMoveTerms;
+import io.holdfast.chunk.ClientKeys;
+import io.holdfast.common.DurableFile;
+import io.holdfast.transport.tls.TlsMaterial;
+import io.holdfast.transport.wire.Wire;
+import java.io.IOException;
+import java.nio.charset.StandardCharsets;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.security.GeneralSecurityException;
+import java.util.function.Supplier;
+
+/**
+ * The keys that a running agent seals with. They change when its client is moved to another dedup domain; a job that
+ * runs then ends with the keys that it began with. Thread-safe.
+ */
+public final class AgentKeyring implements Supplier<ClientKeys> {
+    /** Holds the number of the last move, so that a node cannot undo a move by repeating an earlier one. */
+    private static final String LAST_MOVE = "domain-move";
+
+    private final Path identityDir;
+    private volatile ClientKeys keys;
+
+    /** Reads the keys. @throws IOException as {@link AgentKeys#load} */
+    public AgentKeyring(Path identityDir) throws IOException {
+        this.identityDir = identityDir;
+        this.keys = AgentKeys.load(identityDir);
+    }
+
+    @Override
+    public ClientKeys get() {
+        return keys;
+    }
+
+    /**
+     * Follows a move, durably. Does nothing when the keys are of that domain already.
+     *
+     * @throws GeneralSecurityException when the move is outdated, or no administrator has signed it for this agent
+     */
+    synchronized void follow(DomainMove move, TlsMaterial tls)
+            throws GeneralSecurityException, IOException {
+        DomainMoveTerms terms = DomainMoves.terms(move);
+        if (terms.getDomain().equals(Wire.bytes(keys.domain()))) {
+            return;
+        }
+        ClientKeys moved = DomainMoves.follow(move, keys, tls);
+        if (terms.getNumber() < lastMove()) {
+            throw new GeneralSecurityException("it has followed a later move");
+        }
+        DurableFile.write(
+                identityDir.resolve(LAST_MOVE),
+                (terms.getNumber() + "\n").getBytes(StandardCharsets.UTF_8));
+        AgentKeys.save(moved, identityDir);
+        keys = moved;
+    }
+
+    private int lastMove() throws IOException {
+        Path file = identityDir.resolve(LAST_MOVE);
+        try {
+            return Files.exists(file) ? Integer.parseInt(Files.readString(file).strip()) : 0;
+        } catch (NumberFormatException e) {
+            throw new IOException("file " + file + " is damaged; remove it", e);
+        }
+    }
+}

@@ -1,0 +1,283 @@
+package io.holdfast.agent.service;
+
+import io.holdfast.agent.AgentMain;
+import io.holdfast.agent.config.AgentConfig;
+import io.holdfast.agent.join.AgentJoin;
+import io.holdfast.agent.push.Launcher;
+import io.holdfast.agent.settings.SettingsService;
+import io.holdfast.common.AlarmKeeper;
+import io.holdfast.common.Alarms;
+import io.holdfast.common.FileAccess;
+import io.holdfast.common.Listening;
+import io.holdfast.standard.Endpoint;
+import io.holdfast.standard.Epoch;
+import io.holdfast.standard.Release;
+import io.holdfast.standard.Site;
+import io.holdfast.transport.auth.ContextCheck;
+import io.holdfast.transport.epoch.EpochGuard;
+import io.holdfast.transport.pki.FormatOneIdentity;
+import io.holdfast.transport.tls.ChannelCache;
+import io.holdfast.transport.tls.GrpcServerHost;
+import io.holdfast.transport.tls.PeerIdentity;
+import io.holdfast.transport.tls.RevocationList;
+import io.holdfast.transport.tls.TlsMaterial;
+import java.io.IOException;
+import java.io.PrintStream;
+import java.net.InetSocketAddress;
+import java.nio.channels.FileChannel;
+import java.nio.channels.FileLock;
+import java.nio.channels.OverlappingFileLockException;
+import java.nio.file.AccessDeniedException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.nio.file.StandardOpenOption;
+import java.time.InstantSource;
+import java.util.List;
+import java.util.Optional;
+import java.util.concurrent.CountDownLatch;
+import org.jspecify.annotations.Nullable;
+
+/** Parses the agent's command line, wires its services, and runs them. */
+public final class AgentServer implements AgentMain.Program {
+    private static final String USAGE =
+            """
+            Usage: holdfast agent --config FILE
+            Runs a media agent until it is told to stop (SIGTERM).
+            A new one gets its FILE and its keys by: holdfast-agent join --help Example of FILE:
+              {"listen": "127.0.0.1:3456", "dataDir": "data", "identityDir": "identity"}
+            """;
+    private static final String VERSION = Release.CURRENT.toString();
+
+    @Override
+    public int run(String[] args, PrintStream out, PrintStream err) {
+        if (args.length > 0 && args[0].equals("join")) {
+            return AgentJoin.run(List.of(args).subList(1, args.length), System.in, out, err);
+        }
+        if (args.length == 1 && (args[0].equals("--help") || args[0].equals("-h"))) {
+            out.print(USAGE);
+            return 0;
+        }
+        if (args.length == 1 && args[0].equals("--version")) {
+            out.println("holdfast-agent " + VERSION);
+            return 0;
+        }
+        if (args.length != 2 || !args[0].equals("--config")) {
+            err.print(USAGE);
+            return 2;
+        }
+        AgentConfig config;
+        try {
+            config = AgentConfig.load(Path.of(args[1]));
+        } catch (AgentConfig.Invalid e) {
+            e.problems().forEach(err::println);
+            return 2;
+        }
+        try {
+            FormatOneIdentity.refuse(config.identityDir(), "The agent of " + args[1]);
+            return new Launcher(Path.of(args[1]), config.dataDir(), out)
+                    .run((version, sha256) -> serve(config, version, sha256, out));
+        } catch (AccessDeniedException e) {
+            err.println("holdfast agent: " + FileAccess.explain(e));
+            return 1;
+        } catch (IOException e) {
+            err.println("holdfast agent: " + e.getMessage());
+            return 1;
+        } catch (InterruptedException e) {
+            Thread.currentThread().interrupt();
+            return 0;
+        }
+    }
+
+    /** Runs this program's own agent, until it is stopped or makes way for another. */
+    private static int serve(AgentConfig config, String version, String sha256, PrintStream out)
+            throws IOException, InterruptedException {
+        CountDownLatch makesWay = new CountDownLatch(1);
+        Agent agent =
+                start(config, version, Optional.of(new Launcher.Ward(sha256, makesWay::countDown)));
+        Thread stop = new Thread(agent::close, "stop");
+        try (agent) {
+            Runtime.getRuntime().addShutdownHook(stop);
+            out.println(
+                    "holdfast agent " + agent.identity().id() + " listens on " + agent.endpoint());
+            out.flush();
+            makesWay.await();
+        }
+        Runtime.getRuntime().removeShutdownHook(stop);
+        return Launcher.AGAIN;
+    }
+
+    /** A running agent. Thread-safe. */
+    public static final class Agent implements AutoCloseable {
+        private final PeerIdentity identity;
+        private final Endpoint endpoint;
+        private final GrpcServerHost host;
+        private final MediaAgentService service;
+        private final ChannelCache channels;
+        private final FileChannel lock;
+
+        private boolean closed;
+
+        Agent(
+                PeerIdentity identity,
+                Endpoint endpoint,
+                GrpcServerHost host,
+                MediaAgentService service,
+                ChannelCache channels,
+                FileChannel lock) {
+            this.identity = identity;
+            this.endpoint = endpoint;
+            this.host = host;
+            this.service = service;
+            this.channels = channels;
+            this.lock = lock;
+        }
+
+        /** Who it is. */
+        public PeerIdentity identity() {
+            return identity;
+        }
+
+        /** Where it listens. */
+        public Endpoint endpoint() {
+            return endpoint;
+        }
+
+        /** Stops its jobs, makes their outcomes durable, and stops listening. */
+        @Override
+        public synchronized void close() {
+            if (closed) {
+                return;
+            }
+            closed = true;
+            service.close();
+            host.close();
+            channels.close();
+            closeQuietly(lock);
+        }
+    }
+
+    /**
+     * Starts an agent in this process.
+     *
+     * @throws IOException in one line: an identity or epoch file that is unusable, a data folder that
+     *     another agent uses, an address that is taken
+     */
+    public static Agent start(AgentConfig config) throws IOException {
+        return start(config, VERSION, Optional.empty());
+    }
+
+    private static Agent start(AgentConfig config, String version, Optional<Launcher.Ward> ward)
+            throws IOException {
+        TlsMaterial tls = TlsMaterial.load(config.identityDir());
+        PeerIdentity identity = tls.identity();
+        if (config.clusterId().isPresent()
+                && !config.clusterId().get().equals(identity.cluster())) {
+            throw new IOException(
+                    "the certificate in "
+                            + config.identityDir()
+                            + " is of cluster "
+                            + identity.cluster()
+                            + ", and clusterId says "
+                            + config.clusterId().get());
+        }
+        Files.createDirectories(config.dataDir());
+        FileChannel lock = lock(config.dataDir());
+        Alarms alarms = new AlarmKeeper(InstantSource.system());
+        ChannelCache channels = new ChannelCache(tls, alarms);
+        MediaAgentService service = null;
+        try {
+            RevocationList revocations =
+                    RevocationList.open(config.dataDir().resolve("revocations"), tls);
+            tls.obey(revocations);
+            AgentKeyring keys = new AgentKeyring(config.identityDir());
+            EpochGuard guard =
+                    EpochGuard.openOrCreate(
+                            config.dataDir().resolve("epoch"), new Epoch(0, Site.LOCAL));
+            service =
+                    new MediaAgentService(
+                            new MediaAgentService.Options(
+                                    identity,
+                                    config::listen,
+                                    guard,
+                                    alarms,
+                                    tls,
+                                    keys,
+                                    (endpoint, id) ->
+                                            channels.channel(endpoint, PeerIdentity.STORAGE, id),
+                                    config.dataDir(),
+                                    config.workers(),
+                                    Runtime.getRuntime().maxMemory(),
+                                    version,
+                                    InstantSource.system()));
+            ward.ifPresent(service.listener()::replacedBy);
+            RehearsalService rehearsal =
+                    new RehearsalService(
+                            new RehearsalService.Options(
+                                    identity,
+                                    keys.get(),
+                                    (endpoint, id) ->
+                                            channels.channel(endpoint, PeerIdentity.REHEARSAL, id),
+                                    config.dataDir().resolve("rehearsal"),
+                                    config.workers()));
+            GrpcServerHost host =
+                    GrpcServerHost.builder(tls)
+                            .alarms(alarms)
+                            .listen(
+                                    new InetSocketAddress(
+                                            Listening.host(config.listen().host()),
+                                            config.listen().requirePort()))
+                            .service(service, MediaAgentService.SERVERS)
+                            .service(rehearsal, RehearsalService.ROLES)
+                            .service(
+                                    new SettingsService(
+                                            tls,
+                                            keys,
+                                            new ContextCheck(identity.cluster(), guard, alarms),
+                                            config.dataDir(),
+                                            InstantSource.system()),
+                                    SettingsService.ROLES)
+                            .service(
+                                    new CertificateService(tls, revocations, keys),
+                                    CertificateService.ROLES)
+                            .start();
+            return new Agent(identity, config.listen(), host, service, channels, lock);
+        } catch (IOException | RuntimeException e) {
+            if (service != null) {
+                service.close();
+            }
+            channels.close();
+            closeQuietly(lock);
+            throw e;
+        }
+    }
+
+    private static FileChannel lock(Path dataDir) throws IOException {
+        FileChannel channel =
+                FileChannel.open(
+                        dataDir.resolve("lock"),
+                        StandardOpenOption.CREATE,
+                        StandardOpenOption.WRITE);
+        @Nullable FileLock lock;
+        try {
+            lock = channel.tryLock();
+        } catch (OverlappingFileLockException e) {
+            lock = null;
+        }
+        if (lock == null) {
+            closeQuietly(channel);
+            throw new IOException(
+                    "another agent uses the folder "
+                            + dataDir
+                            + "; stop it, or give each its own dataDir");
+        }
+        return channel;
+    }
+
+    private static void closeQuietly(FileChannel channel) {
+        try {
+            channel.close();
+        } catch (IOException e) {
+            // Only a lock: nothing was written to it.
+        }
+    }
+}

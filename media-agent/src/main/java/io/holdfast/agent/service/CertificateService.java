@@ -1,0 +1,79 @@
+package io.holdfast.agent.service;
+
+import com.google.protobuf.ByteString;
+import io.grpc.stub.StreamObserver;
+import io.holdfast.agent.proto.v1.CertificatesGrpc;
+import io.holdfast.agent.proto.v1.ErrorDetail;
+import io.holdfast.agent.proto.v1.TellReply;
+import io.holdfast.agent.proto.v1.TellRequest;
+import io.holdfast.standard.FormatException;
+import io.holdfast.transport.pki.CertificateChains;
+import io.holdfast.transport.tls.PeerIdentity;
+import io.holdfast.transport.tls.RevocationList;
+import io.holdfast.transport.tls.TlsMaterial;
+import io.holdfast.transport.wire.Errors;
+import io.holdfast.transport.wire.Wire;
+import java.io.IOException;
+import java.security.GeneralSecurityException;
+import java.security.cert.CertificateException;
+import java.security.cert.X509Certificate;
+import java.util.Set;
+
+/** Takes renewed certificates, revocations and moves to another dedup domain from nodes; each proves itself. Thread-safe. */
+public final class CertificateService extends CertificatesGrpc.CertificatesImplBase {
+    /** Who may call it. */
+    public static final Set<String> ROLES = Set.of(PeerIdentity.NODE);
+
+    private final TlsMaterial tls;
+    private final RevocationList revocations;
+    private final AgentKeyring keys;
+
+    /** With the identity that it renews, the list that this obeys, and the keys that a move changes. */
+    public CertificateService(TlsMaterial tls, RevocationList revocations, AgentKeyring keys) {
+        this.keys = keys;
+        this.tls = tls;
+        this.revocations = revocations;
+    }
+
+    @Override
+    public void tell(TellRequest request, StreamObserver<TellReply> answer) {
+        try {
+            revocations.learn(request.getRevocationsList());
+            if (request.getChainCount() > 0) {
+                tls.renew(CertificateChains.read(request.getChainList()));
+            }
+            TellReply.Builder reply =
+                    TellReply.newBuilder().setRevocationsDigest(revocations.digest());
+            if (request.hasMove()) {
+                try {
+                    keys.follow(request.getMove(), tls);
+                } catch (GeneralSecurityException | FormatException | IOException e) {
+                    reply.setMoveRefused(String.valueOf(e.getMessage()));
+                }
+            }
+            reply.setDomain(Wire.bytes(keys.get().domain()));
+            for (X509Certificate certificate : tls.chain()) {
+                reply.addChain(ByteString.copyFrom(certificate.getEncoded()));
+            }
+            answer.onNext(reply.build());
+            answer.onCompleted();
+        } catch (CertificateException e) {
+            answer.onError(
+                    Errors.status(
+                            ErrorDetail.Code.UNAUTHORIZED,
+                            String.valueOf(e.getMessage()),
+                            "Look at the record's key of this client",
+                            null));
+        } catch (IOException e) {
+            answer.onError(
+                    Errors.status(
+                            ErrorDetail.Code.UNAVAILABLE,
+                            "Agent " + tls.identity().id() + " cannot keep it: " + e.getMessage(),
+                            "Look at its disk",
+                            null));
+        }
+    }
+
+    /** Most bytes of an answer: a parsed certificate may take a hundred times its size. */
+    public static final int MAX_ANSWER = 64 << 10;
+}

@@ -1,0 +1,647 @@
+package io.holdfast.agent.service;
+
+import io.grpc.Channel;
+import io.grpc.stub.ServerCallStreamObserver;
+import io.grpc.stub.StreamObserver;
+import io.holdfast.agent.MethodHost;
+import io.holdfast.agent.child.Children;
+import io.holdfast.agent.database.Databases;
+import io.holdfast.agent.files.FilesMethod;
+import io.holdfast.agent.files.ListJob;
+import io.holdfast.agent.files.SnapMethod;
+import io.holdfast.agent.files.VolumeMethod;
+import io.holdfast.agent.find.IndexSearch;
+import io.holdfast.agent.find.NameIndex;
+import io.holdfast.agent.method.Method;
+import io.holdfast.agent.method.Methods;
+import io.holdfast.agent.orders.Permits;
+import io.holdfast.agent.piece.JobFailed;
+import io.holdfast.agent.piece.JobMonitor;
+import io.holdfast.agent.piece.PieceKey;
+import io.holdfast.agent.piece.RemoteStorage;
+import io.holdfast.agent.proto.v1.AcknowledgeReply;
+import io.holdfast.agent.proto.v1.AcknowledgeRequest;
+import io.holdfast.agent.proto.v1.CancelReply;
+import io.holdfast.agent.proto.v1.CancelRequest;
+import io.holdfast.agent.proto.v1.DescribeReply;
+import io.holdfast.agent.proto.v1.DescribeRequest;
+import io.holdfast.agent.proto.v1.ErrorDetail;
+import io.holdfast.agent.proto.v1.FindOrder;
+import io.holdfast.agent.proto.v1.FindReply;
+import io.holdfast.agent.proto.v1.Grant;
+import io.holdfast.agent.proto.v1.JobEvent;
+import io.holdfast.agent.proto.v1.JobOrder;
+import io.holdfast.agent.proto.v1.LendOrder;
+import io.holdfast.agent.proto.v1.ListEntry;
+import io.holdfast.agent.proto.v1.ListOrder;
+import io.holdfast.agent.proto.v1.MediaAgentGrpc;
+import io.holdfast.agent.proto.v1.OpenSessionRequest.Purpose;
+import io.holdfast.agent.proto.v1.Outcome;
+import io.holdfast.agent.proto.v1.PushReply;
+import io.holdfast.agent.proto.v1.PushRequest;
+import io.holdfast.agent.proto.v1.QueryReply;
+import io.holdfast.agent.proto.v1.QueryRequest;
+import io.holdfast.agent.proto.v1.TicketBody;
+import io.holdfast.agent.push.Listener;
+import io.holdfast.chunk.ChunkId;
+import io.holdfast.chunk.ClientKeys;
+import io.holdfast.chunk.StoreException;
+import io.holdfast.common.Alarms;
+import io.holdfast.standard.Endpoint;
+import io.holdfast.standard.Epoch;
+import io.holdfast.standard.Identifier;
+import io.holdfast.transport.auth.ContextCheck;
+import io.holdfast.transport.auth.Tickets;
+import io.holdfast.transport.epoch.EpochGuard;
+import io.holdfast.transport.tls.PeerIdentity;
+import io.holdfast.transport.tls.TlsMaterial;
+import io.holdfast.transport.wire.Errors;
+import io.holdfast.transport.wire.RemoteException;
+import io.holdfast.transport.wire.Wire;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.time.InstantSource;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+import java.util.UUID;
+import java.util.concurrent.CancellationException;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.Semaphore;
+import java.util.concurrent.TimeUnit;
+import java.util.function.BiFunction;
+import java.util.function.Consumer;
+import java.util.function.Supplier;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * The MediaAgent service: who is here, and jobs on orders of the cluster's nodes. Thread-safe.
+ *
+ * <p>A job runs in threads of its own and outlives the stream that ordered it. Its outcome is durable
+ * before anybody sees it, and stays until it is acknowledged; ordering the same job again attaches to
+ * it, or answers its outcome, also after a restart of the agent. At most {@value #RUNNING_JOBS} jobs
+ * run at once, and as many restores of other clients' pieces, which may never end; further ones wait; beyond {@value #OPEN_JOBS} an order is answered UNAVAILABLE.
+ *
+ * <p>Orders are obeyed only from peers of role {@code node} and in the present epoch; the job then
+ * carries the epoch of its order to the storage, which refuses it when it has become stale.
+ */
+public final class MediaAgentService extends MediaAgentGrpc.MediaAgentImplBase
+        implements AutoCloseable {
+    private static final Logger log = LoggerFactory.getLogger(MediaAgentService.class);
+
+    static final int RUNNING_JOBS = 2;
+    static final int OPEN_JOBS = 64;
+    private static final long EVENT_MILLIS = 250;
+    private static final long STOP_MILLIS = 5_000;
+    static final Set<String> SERVERS = Set.of(PeerIdentity.NODE);
+
+    private final Options options;
+    private final ContextCheck check;
+    private final JobBook book;
+    private final Orders orders;
+    private final Children children;
+    private final NameIndex names;
+
+    private final Methods methods;
+    private final Listener listener;
+    private final Map<UUID, AgentJob> jobs = new ConcurrentHashMap<>();
+    private final Semaphore running = new Semaphore(RUNNING_JOBS, true);
+    private final Semaphore runningGranted = new Semaphore(RUNNING_JOBS, true);
+    private volatile boolean closed;
+
+    /**
+     * Who this agent is and what it can do.
+     *
+     * @param identity of its certificate
+     * @param listen where it is reached; an order's identifiers must name it. With a host like {@code
+     *     0.0.0.0} only the port counts
+     * @param guard highest epoch obeyed
+     * @param alarms told what only an attacker does
+     * @param tls the agent's certificate and key, which open grants
+     * @param keys what the client's backups are sealed with now
+     * @param storage gives a channel to the storage of an id at an endpoint; it is not closed here
+     * @param dataDir folder of its own
+     * @param workers threads of a job
+     * @param childHeapBytes of each process that reads another client's piece
+     */
+    public record Options(
+            PeerIdentity identity,
+            Supplier<Endpoint> listen,
+            EpochGuard guard,
+            Alarms alarms,
+            TlsMaterial tls,
+            Supplier<ClientKeys> keys,
+            BiFunction<Endpoint, String, Channel> storage,
+            Path dataDir,
+            int workers,
+            long childHeapBytes,
+            String version,
+            InstantSource clock) {}
+
+    /** A service for files, their snapshots and databases; jobs that ran when the agent died are finished now. */
+    public MediaAgentService(Options options) throws IOException {
+        this(options, List.of());
+    }
+
+    /** A service that has these methods besides those for files. */
+    public MediaAgentService(Options options, List<Method> others) throws IOException {
+        this.options = options;
+        this.check =
+                new ContextCheck(options.identity().cluster(), options.guard(), options.alarms());
+        Files.createDirectories(cacheFolder());
+        FilesMethod files =
+                new FilesMethod(
+                        options.version(), cacheFolder(), options.workers(), options.clock());
+        Path home = options.dataDir();
+        Method snap = new SnapMethod(files, home.resolve("snapshots"), options.clock());
+        List<Method> more = new ArrayList<>(List.of(new VolumeMethod(snap, files, home)));
+        more.addAll(others);
+        more.addAll(Databases.methods(home, options.version()));
+        VolumeMethod.clearLeftovers(home);
+        this.methods = new Methods(new VolumeMethod(files, files, home), more);
+        this.names =
+                new NameIndex(
+                        options.dataDir().resolve("names"), options.keys().get(), options.clock());
+        this.book = JobBook.open(options.dataDir().resolve("jobs"));
+        MethodHost host =
+                new MethodHost(
+                        options.version(), options.dataDir(), options.workers(), options.clock());
+        this.children = new Children(host, options.tls().folder(), options.childHeapBytes());
+        this.orders =
+                new Orders(
+                        options,
+                        methods,
+                        new HookedBackups(new Hooks(options.dataDir().resolve("hooks")), book),
+                        children);
+        this.listener = new Listener(host, options.tls(), methods, new OpenJobs());
+    }
+
+    /** What takes pushed methods. */
+    Listener listener() {
+        return listener;
+    }
+
+    private final class OpenJobs implements Listener.Jobs {
+        @Override
+        public boolean isIdle() {
+            synchronized (MediaAgentService.this) {
+                return jobs.values().stream().allMatch(AgentJob::hasEnded);
+            }
+        }
+
+        @Override
+        public boolean retire() {
+            synchronized (MediaAgentService.this) {
+                boolean idle = isIdle();
+                if (idle) {
+                    closed = true;
+                }
+                return idle;
+            }
+        }
+    }
+
+    private Path cacheFolder() {
+        return options.dataDir().resolve("cache");
+    }
+
+    @Override
+    public void describe(DescribeRequest request, StreamObserver<DescribeReply> reply) {
+        answer(
+                reply,
+                () -> {
+                    check.acceptStale(request.getContext());
+                    PeerIdentity.currentIn(SERVERS, "who an agent is");
+                    DescribeReply.Builder agent = DescribeReply.newBuilder();
+                    List.of("READ", "WRITE", "LIST")
+                            .forEach(name ->
+                                    agent.addMethodsBuilder()
+                                            .setName(name)
+                                            .setVersion(options.version()));
+                    methods.all()
+                            .forEach(one ->
+                                    agent.addMethodsBuilder()
+                                            .setName(one.name())
+                                            .setVersion(one.version()));
+                    return agent.setCluster(Wire.bytes(options.identity().cluster()))
+                            .setRole(options.identity().role())
+                            .setId(options.identity().id())
+                            .setMaxEpoch(options.guard().max().encoded())
+                            .setVersion(options.version())
+                            .build();
+                });
+    }
+
+    @Override
+    public void query(QueryRequest request, StreamObserver<QueryReply> reply) {
+        answer(
+                reply,
+                () -> {
+                    check.acceptStale(request.getContext());
+                    PeerIdentity.currentIn(SERVERS, "what an agent can do");
+                    return listener.query(request);
+                });
+    }
+
+    @Override
+    public void push(PushRequest request, StreamObserver<PushReply> reply) {
+        answer(
+                reply,
+                () -> {
+                    PeerIdentity.currentIn(SERVERS, "pushing a method");
+                    check.accept(request.getContext());
+                    return listener.push(request);
+                });
+    }
+
+    @Override
+    public void run(JobOrder order, StreamObserver<JobEvent> events) {
+        AgentJob job;
+        try {
+            PeerIdentity.currentIn(SERVERS, "ordering a job");
+            Epoch epoch = check.accept(order.getContext()).epoch();
+            job = jobOf(order, epoch);
+        } catch (IOException | RuntimeException e) {
+            events.onError(Errors.fromHandler(e));
+            return;
+        }
+        ServerCallStreamObserver<JobEvent> call = (ServerCallStreamObserver<JobEvent>) events;
+        Stream<JobEvent> stream = new Stream<>(call);
+        Thread.ofVirtual()
+                .name("watch-" + job.id())
+                .start(() -> {
+                    try {
+                        job.watch(stream::send, EVENT_MILLIS);
+                        stream.complete();
+                    } catch (InterruptedException e) {
+                        Thread.currentThread().interrupt();
+                    }
+                });
+    }
+
+    /** A stream of replies that waits until there is room. */
+    private static final class Stream<T> {
+        private final ServerCallStreamObserver<T> call;
+        private boolean gone;
+
+        /** Is cancelled when nobody listens any more. */
+        private final JobMonitor monitor = new JobMonitor((_, _, _) -> {});
+
+        Stream(ServerCallStreamObserver<T> call) {
+            this.call = call;
+            call.setOnReadyHandler(this::wake);
+            call.setOnCancelHandler(this::leave);
+        }
+
+        private synchronized void wake() {
+            notifyAll();
+        }
+
+        private synchronized void leave() {
+            gone = true;
+            monitor.cancel();
+            notifyAll();
+        }
+
+        /** False when nobody listens any more. */
+        synchronized boolean send(T message) throws InterruptedException {
+            while (!gone && !call.isReady()) {
+                wait(1_000);
+            }
+            if (!gone) {
+                call.onNext(message);
+            }
+            return !gone;
+        }
+
+        synchronized void complete() {
+            if (!gone) {
+                call.onCompleted();
+            }
+        }
+
+        synchronized void fail(Throwable e) {
+            if (!gone) {
+                call.onError(Errors.fromHandler(e));
+            }
+        }
+    }
+
+    /** The job of an order: the one that runs, the one that ended, or a new one. */
+    private synchronized AgentJob jobOf(JobOrder order, Epoch epoch) throws IOException {
+        UUID id = Wire.uuid(order.getJob(), "job id");
+        AgentJob known = jobs.get(id);
+        if (known != null) {
+            return known;
+        }
+        Optional<JobBook.Finished> finished = book.outcome(id);
+        if (finished.isPresent()) {
+            AgentJob job = new AgentJob(id, finished.get());
+            jobs.put(id, job);
+            return job;
+        }
+        if (closed) {
+            throw Errors.status(
+                    ErrorDetail.Code.UNAVAILABLE, "This agent is stopping", "Try again", null);
+        }
+        if (jobs.values().stream().filter(job -> !job.hasEnded()).count() >= OPEN_JOBS) {
+            throw Errors.status(
+                    ErrorDetail.Code.UNAVAILABLE,
+                    "This agent already has " + OPEN_JOBS + " jobs to do",
+                    "Try again when some have ended",
+                    null);
+        }
+        Work work = orders.work(id, order, epoch);
+        book.begin(id, HookedBackups.owed(order));
+        AgentJob job = new AgentJob(id);
+        jobs.put(id, job);
+        Semaphore turns = order.getRestore().hasGrant() ? runningGranted : running;
+        Thread.ofPlatform().name("job-" + id).daemon().start(() -> perform(job, work, turns));
+        return job;
+    }
+
+    private void perform(AgentJob job, Work work, Semaphore turns) {
+        Outcome.Builder outcome;
+        boolean mayRun = false;
+        try {
+            while (!mayRun) {
+                if (job.monitor().isCancelled()) {
+                    throw new CancellationException("cancelled before it began");
+                }
+                mayRun = turns.tryAcquire(200, TimeUnit.MILLISECONDS);
+            }
+            outcome = work.perform(job.monitor());
+        } catch (Throwable e) {
+            outcome = outcomeOf(job, e);
+        } finally {
+            if (mayRun) {
+                turns.release();
+            }
+        }
+        Optional<ChunkId> part = job.monitor().partPiece();
+        if (outcome.getPieceHeader().isEmpty() && part.isPresent()) {
+            outcome.setPieceHeader(Wire.bytes(part.get()));
+        }
+        Outcome built = outcome.setTotals(job.monitor().progress()).build();
+        log.info("job {} ended: {} {}", job.id(), built.getState(), built.getMessage());
+        try {
+            book.finish(job.id(), job.closeLog(), built);
+        } catch (IOException e) {
+            // Told all the same; after a restart of the agent it would be answered as failed.
+            log.error("outcome of job {} is not durable: {}", job.id(), e.getMessage());
+        }
+        job.end(built);
+    }
+
+    private static Outcome.Builder outcomeOf(AgentJob job, Throwable thrown) {
+        Outcome.Builder outcome = Outcome.newBuilder();
+        String message = thrown.getMessage();
+        outcome.setMessage(message == null ? thrown.getClass().getSimpleName() : message);
+        if (job.isCheckpointing()) {
+            return checkpointed();
+        }
+        if (job.isStopping()) {
+            return outcome.setState(Outcome.State.FAILED)
+                    .setMessage("The agent was stopped while the job was running; run it again");
+        }
+        if (job.monitor().isCancelled()) {
+            return outcome.setState(Outcome.State.CANCELLED).setMessage("Cancelled on request");
+        }
+        return switch (thrown) {
+            case RemoteException.Refused refused
+                    when refused.code() != ErrorDetail.Code.FULL
+                            && refused.code() != ErrorDetail.Code.CORRUPT
+                            && refused.code() != ErrorDetail.Code.NOT_FOUND ->
+                    outcome.setState(Outcome.State.REFUSED);
+            case JobFailed failed -> outcome.setState(Outcome.State.FAILED);
+            case IOException failed -> outcome.setState(Outcome.State.FAILED);
+            default -> {
+                log.error("job {} failed", job.id(), thrown);
+                yield outcome.setState(Outcome.State.FAILED)
+                        .setMessage(
+                                "The agent failed: "
+                                        + thrown
+                                        + "; see its own log, then run the job again");
+            }
+        };
+    }
+
+    private static Outcome.Builder checkpointed() {
+        return Outcome.newBuilder()
+                .setState(Outcome.State.CHECKPOINTED)
+                .setMessage("Stopped for a planned move; what the storage has is kept");
+    }
+
+    @Override
+    public void acknowledge(AcknowledgeRequest request, StreamObserver<AcknowledgeReply> reply) {
+        answer(
+                reply,
+                () -> {
+                    PeerIdentity.currentIn(SERVERS, "acknowledging a job");
+                    check.accept(request.getContext());
+                    UUID id = Wire.uuid(request.getJob(), "job id");
+                    synchronized (this) {
+                        AgentJob job = jobs.get(id);
+                        if (job != null && !job.hasEnded()) {
+                            throw Errors.refused(
+                                    "Refused to forget job " + id + ": it is still running",
+                                    "Wait for its outcome, or cancel it");
+                        }
+                        book.forget(id);
+                        jobs.remove(id);
+                    }
+                    return AcknowledgeReply.getDefaultInstance();
+                });
+    }
+
+    @Override
+    public void cancel(CancelRequest request, StreamObserver<CancelReply> reply) {
+        answer(
+                reply,
+                () -> {
+                    PeerIdentity.currentIn(SERVERS, "cancelling a job");
+                    check.accept(request.getContext());
+                    boolean wasRunning =
+                            cancel(Wire.uuid(request.getJob(), "job id"), request.getReason());
+                    return CancelReply.newBuilder().setWasRunning(wasRunning).build();
+                });
+    }
+
+    /** @return whether it was running */
+    private synchronized boolean cancel(UUID id, CancelRequest.Reason reason) throws IOException {
+        AgentJob job = jobs.get(id);
+        if (job == null && book.outcome(id).isEmpty()) {
+            // Its order may be on the way, or wait at the server: it must find that it is over.
+            Outcome.Builder over =
+                    reason == CancelRequest.Reason.CHECKPOINT
+                            ? checkpointed()
+                            : Outcome.newBuilder()
+                                    .setState(Outcome.State.CANCELLED)
+                                    .setMessage("Cancelled before it began");
+            book.finish(id, List.of(), over.build());
+            return false;
+        }
+        if (job == null || job.hasEnded()) {
+            return false;
+        }
+        job.cancel(reason);
+        return true;
+    }
+
+    @Override
+    public void list(ListOrder order, StreamObserver<ListEntry> entries) {
+        Stream<ListEntry> stream = new Stream<>((ServerCallStreamObserver<ListEntry>) entries);
+        Endpoint storage;
+        Epoch epoch;
+        PieceKey key = orders.key(order.hasGrant(), order.getGrant());
+        ChunkId header;
+        UUID job;
+
+        try {
+            PeerIdentity.currentIn(SERVERS, "listing a piece");
+            epoch = check.accept(order.getContext()).epoch();
+            TicketBody ticket = Tickets.read(order.getTicket());
+            job = Wire.uuid(ticket.getJob(), "job id");
+
+            Identifier input = Identifier.parse(order.getInput());
+            Orders.requireDirection(input, "READ", "input of a list");
+            storage = Orders.requireStorage(input, "input");
+            header = Wire.chunkId(order.getPieceHeader());
+        } catch (RuntimeException e) {
+            entries.onError(Errors.fromHandler(e));
+            return;
+        }
+        Thread.ofVirtual()
+                .name("list-" + job)
+                .start(() -> {
+                    try (RemoteStorage session =
+                            RemoteStorage.open(
+                                    orders.storage(storage, Tickets.read(order.getTicket()), epoch),
+                                    job,
+                                    order.getInput(),
+                                    Purpose.RESTORE,
+                                    order.getTicket())) {
+                        Consumer<ListEntry> each = entry -> sendEntry(stream, entry);
+                        if (order.hasGrant()) {
+                            children.list(order, key, session, stream.monitor, each);
+                        } else {
+                            new ListJob(key, session, each)
+                                    .run(header, order.getPath(), order.getRecursive());
+                        }
+                        stream.complete();
+                    } catch (IOException | RuntimeException e) {
+                        stream.fail(told(e));
+                    }
+                });
+    }
+
+    @Override
+    public void lend(LendOrder order, StreamObserver<Grant> reply) {
+        answer(
+                reply,
+                () -> {
+                    PeerIdentity.currentIn(SERVERS, "lending a piece");
+                    check.accept(order.getContext());
+                    return Permits.lend(order, options.keys().get(), options.tls());
+                });
+    }
+
+    @Override
+    public void find(FindOrder order, StreamObserver<FindReply> replies) {
+        Stream<FindReply> stream = new Stream<>((ServerCallStreamObserver<FindReply>) replies);
+        try {
+            PeerIdentity.currentIn(SERVERS, "finding names");
+            Epoch epoch = check.accept(order.getContext()).epoch();
+            Thread.ofVirtual().name("find").start(() -> search(order, epoch, stream));
+        } catch (RuntimeException e) {
+            stream.fail(e);
+        }
+    }
+
+    private void search(FindOrder order, Epoch epoch, Stream<FindReply> stream) {
+        try {
+            IndexSearch.Result found = names.find(order, store -> orders.session(store, epoch));
+            sendEntry(stream, FindReply.newBuilder().setSummary(found.summary()).build());
+            found.paths()
+                    .forEach(path ->
+                            sendEntry(stream, FindReply.newBuilder().setPath(path).build()));
+            stream.complete();
+        } catch (IOException | InterruptedException | RuntimeException e) {
+            stream.fail(told(e));
+        }
+    }
+
+    private static <T> void sendEntry(Stream<T> stream, T entry) {
+        try {
+            if (!stream.send(entry)) {
+                throw new CancellationException("nobody listens any more");
+            }
+        } catch (InterruptedException e) {
+            Thread.currentThread().interrupt();
+            throw new CancellationException("interrupted");
+        }
+    }
+
+    /** A failure of the storage, in words that reach the caller. */
+    private static Throwable told(Exception e) {
+        return switch (e) {
+            case RemoteException.Refused refused ->
+                    Errors.status(refused.code(), message(refused), "", null);
+            case RemoteException.Unavailable unavailable ->
+                    Errors.status(ErrorDetail.Code.UNAVAILABLE, message(unavailable), "", null);
+            case RemoteException.Unknown unknown ->
+                    Errors.status(ErrorDetail.Code.UNAVAILABLE, message(unknown), "", null);
+            case ListJob.NotFound notFound ->
+                    Errors.status(ErrorDetail.Code.NOT_FOUND, message(notFound), "", null);
+            case JobFailed failed -> Errors.refused(message(failed), "");
+            case StoreException store -> store;
+            default -> e;
+        };
+    }
+
+    private static String message(Exception e) {
+        String message = e.getMessage();
+        return message == null ? e.getClass().getSimpleName() : message;
+    }
+
+    private interface Answer<T> {
+        T get() throws IOException;
+    }
+
+    private static <T> void answer(StreamObserver<T> reply, Answer<T> answer) {
+        T value;
+        try {
+            value = answer.get();
+        } catch (IOException | RuntimeException e) {
+            reply.onError(Errors.fromHandler(e));
+            return;
+        }
+        reply.onNext(value);
+        reply.onCompleted();
+    }
+
+    /** Stops running jobs and waits, bounded, until their outcomes (failed) are durable. */
+    @Override
+    public void close() {
+        List<AgentJob> open;
+        synchronized (this) {
+            closed = true;
+            open = jobs.values().stream().filter(job -> !job.hasEnded()).toList();
+        }
+        open.forEach(AgentJob::stop);
+        names.close();
+        try {
+            for (AgentJob job : open) {
+                if (!job.awaitEnd(STOP_MILLIS)) {
+                    log.warn("job {} did not stop in time", job.id());
+                }
+            }
+        } catch (InterruptedException e) {
+            Thread.currentThread().interrupt();
+        }
+    }
+}

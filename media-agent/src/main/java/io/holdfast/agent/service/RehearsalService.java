@@ -1,0 +1,296 @@
+package io.holdfast.agent.service;
+
+import io.grpc.Channel;
+import io.grpc.stub.ServerCallStreamObserver;
+import io.grpc.stub.StreamObserver;
+import io.holdfast.agent.database.DumpChecks;
+import io.holdfast.agent.files.RestoreJob;
+import io.holdfast.agent.files.RestoredCheck;
+import io.holdfast.agent.files.Spare;
+import io.holdfast.agent.files.TreeRemoval;
+import io.holdfast.agent.piece.JobFailed;
+import io.holdfast.agent.piece.JobMonitor;
+import io.holdfast.agent.piece.PieceReader;
+import io.holdfast.agent.piece.RemoteStorage;
+import io.holdfast.agent.proto.v1.DumpCheck;
+import io.holdfast.agent.proto.v1.EpochNamespace;
+import io.holdfast.agent.proto.v1.ErrorDetail;
+import io.holdfast.agent.proto.v1.HelloReply;
+import io.holdfast.agent.proto.v1.HelloRequest;
+import io.holdfast.agent.proto.v1.LogLine;
+import io.holdfast.agent.proto.v1.OpenSessionRequest.Purpose;
+import io.holdfast.agent.proto.v1.RehearsalGrpc;
+import io.holdfast.agent.proto.v1.RequestContext;
+import io.holdfast.agent.proto.v1.SampleOrder;
+import io.holdfast.agent.proto.v1.SampleReply;
+import io.holdfast.agent.proto.v1.Told;
+import io.holdfast.chunk.ChunkId;
+import io.holdfast.chunk.ClientKeys;
+import io.holdfast.standard.Endpoint;
+import io.holdfast.standard.Epoch;
+import io.holdfast.standard.Identifier;
+import io.holdfast.standard.Overwrite;
+import io.holdfast.storage.client.StorageClient;
+import io.holdfast.transport.auth.ContextCheck;
+import io.holdfast.transport.auth.Tickets;
+import io.holdfast.transport.tls.PeerIdentity;
+import io.holdfast.transport.wire.Errors;
+import io.holdfast.transport.wire.RemoteException;
+import io.holdfast.transport.wire.Wire;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.nio.file.attribute.PosixFilePermissions;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Set;
+import java.util.UUID;
+import java.util.concurrent.CancellationException;
+import java.util.concurrent.Semaphore;
+import java.util.concurrent.TimeUnit;
+import java.util.function.BiFunction;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * The Rehearsal service of an agent: sample restores into a folder that is thrown away. Serve it to
+ * {@link #ROLES} alone. It has neither the agent's job book nor its epoch, so a rehearsal changes
+ * nothing that production reads; it takes one sample at a time. Thread-safe.
+ */
+public final class RehearsalService extends RehearsalGrpc.RehearsalImplBase {
+    /** Whom to serve this to. */
+    public static final Set<String> ROLES = Set.of(PeerIdentity.REHEARSAL);
+
+    private static final Logger log = LoggerFactory.getLogger(RehearsalService.class);
+    private static final int MAX_PROBLEMS = 20;
+
+    /** What a file or folder counts for beside its content: a block, and its inode's part of a disk. */
+    private static final int ENTRY_BYTES = 8192;
+
+    private final Options options;
+    private final Semaphore one = new Semaphore(1);
+
+    /**
+     * Who this agent is.
+     *
+     * @param identity of its certificate
+     * @param keys what the client's backups are sealed with
+     * @param storage gives a channel to the storage of a sandbox, of an id, at an endpoint; it has a
+     *     certificate of {@link #ROLES}
+     * @param folder for restored samples, of this service alone, in the agent's folder; emptied when it starts
+     * @param workers threads of a restore
+     */
+    public record Options(
+            PeerIdentity identity,
+            ClientKeys keys,
+            BiFunction<Endpoint, String, Channel> storage,
+            Path folder,
+            int workers) {}
+
+    /** A service; what an agent that died left of a sample is removed. What cannot be removed hinders samples alone. */
+    public RehearsalService(Options options) {
+        this.options = options;
+        try {
+            TreeRemoval.remove(options.folder().toAbsolutePath());
+        } catch (IOException e) {
+            log.warn("What a rehearsal left in {} stays: {}", options.folder(), e.getMessage());
+        }
+    }
+
+    @Override
+    public void hello(HelloRequest request, StreamObserver<HelloReply> reply) {
+        try {
+            fitting(request.getContext());
+        } catch (RuntimeException e) {
+            reply.onError(Errors.fromHandler(e));
+            return;
+        }
+        reply.onNext(HelloReply.newBuilder().setId(options.identity().id()).build());
+        reply.onCompleted();
+    }
+
+    private void fitting(RequestContext context) {
+        PeerIdentity.currentIn(ROLES, "a rehearsal");
+        ContextCheck.requireFitting(context, options.identity().cluster(), EpochNamespace.DRILL);
+    }
+
+    @Override
+    public void sample(SampleOrder order, StreamObserver<SampleReply> replies) {
+        ServerCallStreamObserver<SampleReply> call =
+                (ServerCallStreamObserver<SampleReply>) replies;
+        Sample sample = new Sample();
+        call.setOnCancelHandler(sample::cancel);
+        // Off the call's thread, which has to hear that the caller hung up.
+        Thread.ofVirtual()
+                .name("rehearsal-sample")
+                .start(
+                        io.grpc.Context.current()
+                                .wrap(() -> {
+                                    SampleReply done;
+                                    try {
+                                        fitting(order.getContext());
+                                        done = guarded(order, sample);
+                                    } catch (IOException | RuntimeException e) {
+                                        fail(call, e);
+                                        return;
+                                    }
+                                    if (!call.isCancelled()) {
+                                        call.onNext(done);
+                                        call.onCompleted();
+                                    }
+                                }));
+    }
+
+    private static void fail(ServerCallStreamObserver<SampleReply> call, Exception e) {
+        if (call.isCancelled() || e instanceof CancellationException) {
+            log.info("a rehearsal's sample was given up: its caller is gone");
+        } else if (e instanceof RemoteException.Refused storage) {
+            // What the sandbox's storage said is as certain to our caller.
+            call.onError(
+                    Errors.status(
+                            storage.code(),
+                            String.valueOf(storage.getMessage()),
+                            storage.next(),
+                            null));
+        } else if (e instanceof JobFailed) {
+            call.onError(
+                    Errors.refused(
+                            String.valueOf(e.getMessage()),
+                            "Nothing of the sample is kept. Check that backup: holdfast verify --help"));
+        } else {
+            call.onError(Errors.fromHandler(e));
+        }
+    }
+
+    private SampleReply guarded(SampleOrder order, Sample sample) throws IOException {
+        if (!one.tryAcquire()) {
+            throw Errors.status(
+                    ErrorDetail.Code.UNAVAILABLE,
+                    "This agent restores another sample of a rehearsal",
+                    "Try again when it has ended",
+                    null);
+        }
+        Path folder = options.folder().toAbsolutePath();
+        try {
+            TreeRemoval.remove(folder);
+            Files.createDirectories(
+                    folder,
+                    PosixFilePermissions.asFileAttribute(
+                            PosixFilePermissions.fromString("rwx------")));
+            sample.monitor.allow(order.getTold());
+            sample.monitor.allowEntries(roomForEntries(order.getTold(), folder));
+            long quarter = folder.toFile().getUsableSpace() / 4;
+            sample.monitor.allowRoom(
+                    Long.MAX_VALUE,
+                    coming ->
+                            folder.toFile().getUsableSpace() - coming < quarter
+                                    || Spare.at(folder).inodes() < 0);
+            // It takes the rights of what was backed up, perhaps for everybody: those of this
+            // folder stay.
+            return sample.run(order, folder.resolve("sample"));
+        } finally {
+            try {
+                TreeRemoval.remove(folder);
+            } finally {
+                one.release();
+            }
+        }
+    }
+
+    /**
+     * How many files and folders a sample may make. It leaves half of what is free: stand-ins may share a machine, and what a
+     * backup has told is its client's word.
+     */
+    private static long roomForEntries(Told told, Path folder) throws IOException {
+        long free = Files.getFileStore(folder).getUsableSpace();
+        long room = free / 2 - JobMonitor.MORE_BYTES;
+        long entries = told.getBytes() > room ? 0 : (room - told.getBytes()) / ENTRY_BYTES;
+        if (entries / 2 <= told.getFiles()) { // folders are not told of
+            throw Errors.status(
+                    ErrorDetail.Code.FULL,
+                    "A sample of %d bytes in %d files does not fit into half of the %d bytes that are free at %s"
+                            .formatted(told.getBytes(), told.getFiles(), free, folder),
+                    "Free space there, or let the rehearsal choose smaller samples",
+                    null);
+        }
+        return entries;
+    }
+
+    /** One sample restore. */
+    private final class Sample {
+        private final List<String> problems = new ArrayList<>();
+        private final JobMonitor monitor = new JobMonitor(this::line);
+        private final long startNanos = System.nanoTime();
+
+        void cancel() {
+            monitor.cancel();
+        }
+
+        private void line(LogLine.Level level, String path, String message) {
+            if (level == LogLine.Level.ERROR) {
+                problem(path + ": " + message);
+            }
+        }
+
+        private synchronized void problem(String what) {
+            if (problems.size() < MAX_PROBLEMS) {
+                problems.add(what);
+            }
+        }
+
+        private synchronized List<String> problems() {
+            return List.copyOf(problems);
+        }
+
+        SampleReply run(SampleOrder order, Path folder) throws IOException {
+            UUID id = Wire.uuid(order.getSample(), "sample id");
+            ChunkId header = Wire.chunkId(order.getPieceHeader());
+            Identifier input = Identifier.parse(order.getInput());
+            Epoch epoch = Epoch.decode(order.getContext().getEpoch());
+            String storageId = Tickets.read(order.getTicket()).getStorage();
+            StorageClient client =
+                    new StorageClient(
+                            options.storage().apply(input.endpoint(), storageId),
+                            () -> Wire.rehearsal(options.identity().cluster(), epoch),
+                            StorageClient.Options.DEFAULT);
+            ClientKeys keys = options.keys();
+            try (RemoteStorage storage =
+                    RemoteStorage.open(
+                            client, id, order.getInput(), Purpose.RESTORE, order.getTicket())) {
+                RestoreJob.Spec spec =
+                        new RestoreJob.Spec(
+                                id,
+                                Wire.uuid(order.getPiece(), "piece id"),
+                                header,
+                                io.holdfast.agent.files.PathBytes.of(folder.toAbsolutePath()),
+                                List.of(),
+                                Overwrite.REFUSE,
+                                options.workers());
+                RestoreJob.Result restored =
+                        new RestoreJob(spec, piece -> piece.open(keys), storage, monitor).run();
+                long chunks =
+                        new RestoredCheck(keys, storage, monitor, this::problem)
+                                .run(header, folder);
+                List<DumpCheck> dumps = List.of();
+                if (problems().isEmpty()) {
+                    try (PieceReader piece =
+                            PieceReader.open(storage, sealed -> sealed.open(keys), header)) {
+                        dumps =
+                                new DumpChecks(options.folder().resolveSibling(""))
+                                        .run(piece, folder, false, monitor);
+                    }
+                }
+                return SampleReply.newBuilder()
+                        .addAllDumps(dumps)
+                        .setFiles(restored.files())
+                        .setBytes(restored.bytes())
+                        .setChunks(chunks)
+                        .setFirstByteMillis(restored.firstByteMillis())
+                        .setMillis(TimeUnit.NANOSECONDS.toMillis(System.nanoTime() - startNanos))
+                        .setWarnings(restored.warnings())
+                        .addAllProblems(problems())
+                        .build();
+            }
+        }
+    }
+}

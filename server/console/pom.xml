@@ -1,0 +1,96 @@
+<?xml version="1.0" encoding="UTF-8"?>
+<project xmlns="http://maven.apache.org/POM/4.0.0" xmlns:xsi="http://www.w3.org/2001/XMLSchema-instance" xsi:schemaLocation="http://maven.apache.org/POM/4.0.0 http://maven.apache.org/xsd/maven-4.0.0.xsd">
+  <modelVersion>4.0.0</modelVersion>
+  <parent>
+    <groupId>io.holdfast</groupId>
+    <artifactId>holdfast</artifactId>
+    <version>0.1.0-SNAPSHOT</version>
+    <relativePath>../../pom.xml</relativePath>
+  </parent>
+  <artifactId>console</artifactId>
+  <description>The web console for operators</description>
+
+  <properties>
+    <test.fixtures>${holdfast.sources}/libs/web-kit/src/test/java:${holdfast.sources}/server/coordinator/src/test/java:${holdfast.sources}/server/rest-api/src/test/java:${holdfast.sources}/cli/src/test/java</test.fixtures>
+  </properties>
+
+  <dependencies>
+    <dependency><groupId>io.holdfast</groupId><artifactId>chunk-store</artifactId></dependency>
+    <dependency><groupId>io.holdfast</groupId><artifactId>cli</artifactId></dependency>
+    <dependency><groupId>io.holdfast</groupId><artifactId>cluster-config</artifactId></dependency>
+    <dependency><groupId>io.holdfast</groupId><artifactId>common</artifactId></dependency>
+    <dependency><groupId>io.holdfast</groupId><artifactId>methods</artifactId></dependency>
+    <dependency><groupId>io.holdfast</groupId><artifactId>mode-switch</artifactId></dependency>
+    <dependency><groupId>io.holdfast</groupId><artifactId>node-api</artifactId></dependency>
+    <dependency><groupId>io.holdfast</groupId><artifactId>rest-api</artifactId></dependency>
+    <dependency><groupId>io.holdfast</groupId><artifactId>sign-in</artifactId></dependency>
+    <dependency><groupId>io.holdfast</groupId><artifactId>standard</artifactId></dependency>
+    <dependency><groupId>io.holdfast</groupId><artifactId>transport</artifactId></dependency>
+    <dependency><groupId>io.holdfast</groupId><artifactId>web-kit</artifactId></dependency>
+    <dependency><groupId>com.fasterxml.jackson.core</groupId><artifactId>jackson-core</artifactId></dependency>
+    <dependency><groupId>com.fasterxml.jackson.core</groupId><artifactId>jackson-databind</artifactId></dependency>
+    <dependency><groupId>com.google.guava</groupId><artifactId>guava</artifactId></dependency>
+    <dependency><groupId>com.google.protobuf</groupId><artifactId>protobuf-java</artifactId></dependency>
+    <dependency><groupId>gg.jte</groupId><artifactId>jte-runtime</artifactId></dependency>
+    <dependency><groupId>io.micronaut</groupId><artifactId>micronaut-context</artifactId></dependency>
+    <dependency><groupId>io.micronaut</groupId><artifactId>micronaut-core</artifactId></dependency>
+    <dependency><groupId>io.micronaut</groupId><artifactId>micronaut-http</artifactId></dependency>
+    <dependency><groupId>io.micronaut</groupId><artifactId>micronaut-http-server-netty</artifactId></dependency>
+    <dependency><groupId>io.micronaut</groupId><artifactId>micronaut-inject</artifactId></dependency>
+    <dependency><groupId>io.micronaut.views</groupId><artifactId>micronaut-views-jte</artifactId><version>5.9.0</version></dependency>
+    <dependency><groupId>io.nayuki</groupId><artifactId>qrcodegen</artifactId></dependency>
+    <dependency><groupId>io.projectreactor</groupId><artifactId>reactor-core</artifactId></dependency>
+    <dependency><groupId>jakarta.annotation</groupId><artifactId>jakarta.annotation-api</artifactId></dependency>
+    <dependency><groupId>jakarta.inject</groupId><artifactId>jakarta.inject-api</artifactId></dependency>
+    <dependency><groupId>org.slf4j</groupId><artifactId>slf4j-api</artifactId></dependency>
+    <dependency><groupId>gg.jte</groupId><artifactId>jte</artifactId><scope>runtime</scope></dependency>
+    <dependency><groupId>io.holdfast</groupId><artifactId>coordinator</artifactId><scope>test</scope></dependency>
+    <dependency><groupId>io.holdfast</groupId><artifactId>replication</artifactId><scope>test</scope></dependency>
+    <dependency><groupId>org.slf4j</groupId><artifactId>slf4j-simple</artifactId><scope>test</scope></dependency>
+  </dependencies>
+
+  <build>
+    <plugins>
+      <plugin>
+        <!-- jte compiles one folder: this module's templates and the web kit's are copied into it. -->
+        <groupId>org.apache.maven.plugins</groupId>
+        <artifactId>maven-resources-plugin</artifactId>
+        <executions>
+          <execution>
+            <id>templates</id>
+            <phase>initialize</phase>
+            <goals><goal>copy-resources</goal></goals>
+            <configuration>
+              <outputDirectory>${project.build.directory}/jte</outputDirectory>
+              <resources>
+                <resource><directory>src/main/jte</directory></resource>
+                <resource><directory>${holdfast.sources}/libs/web-kit/src/main/jte</directory></resource>
+              </resources>
+            </configuration>
+          </execution>
+        </executions>
+      </plugin>
+      <plugin>
+        <groupId>gg.jte</groupId>
+        <artifactId>jte-maven-plugin</artifactId>
+        <version>${jte.version}</version>
+        <configuration>
+          <sourceDirectory>${project.build.directory}/jte</sourceDirectory>
+          <contentType>Html</contentType>
+        </configuration>
+        <executions>
+          <execution><phase>generate-sources</phase><goals><goal>generate</goal></goals></execution>
+        </executions>
+      </plugin>
+      <plugin>
+        <groupId>org.apache.maven.plugins</groupId>
+        <artifactId>maven-compiler-plugin</artifactId>
+        <configuration>
+          <annotationProcessorPaths combine.children="append">
+            <path><groupId>io.micronaut</groupId><artifactId>micronaut-inject-java</artifactId><version>${micronaut.core.version}</version></path>
+          </annotationProcessorPaths>
+        </configuration>
+      </plugin>
+    </plugins>
+  </build>
+</project>

@@ -1,0 +1,29 @@
+package io.holdfast.node.console;
+
+import io.holdfast.standard.Endpoint;
+import io.holdfast.web.page.ConsoleServer;
+import java.io.IOException;
+
+/** Starts the console on a {@link ConsoleServer}. */
+public final class ConsoleApp {
+    /** Property that the beans of the console require. */
+    static final String ENABLED = "holdfast.console";
+
+    private ConsoleApp() {}
+
+    /**
+     * Starts the server.
+     *
+     * @param at where it listens
+     * @param beans what pages may have injected: at least a {@link Place}, a {@code ConsoleCertificate}, {@link Changes},
+     *     {@link Sessions}, an {@code InstantSource}, and the {@link NodeApi} that checks rights
+     * @throws IOException when the port is taken
+     */
+    public static ConsoleServer start(Endpoint at, Object... beans) throws IOException {
+        return ConsoleServer.serve(
+                ENABLED,
+                "The console cannot listen at " + at + ", one port above the REST API",
+                at,
+                beans);
+    }
+}

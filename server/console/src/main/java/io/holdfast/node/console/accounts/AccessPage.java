@@ -1,0 +1,117 @@
+package io.holdfast.node.console.accounts;
+
+import io.holdfast.node.api.AccountView;
+import io.holdfast.node.api.CertificateView;
+import io.holdfast.node.api.NodeApi;
+import io.holdfast.node.console.Visit;
+import io.holdfast.node.init.SignOn;
+import io.holdfast.standard.OperatorResource;
+import io.holdfast.standard.Permission;
+import io.holdfast.standard.Resource;
+import io.holdfast.standard.Rights;
+import io.holdfast.web.page.Words;
+import java.time.Duration;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
+
+/**
+ * Who has access. Pure, once it is made.
+ *
+ * @param accounts users and tokens
+ * @param operators those with a folder of their own
+ * @param roles of these, by name
+ * @param provider of single sign-on
+ * @param skip how many rows of each list are passed over
+ */
+public record AccessPage(
+        List<AccountView> accounts,
+        List<CertificateView> operators,
+        Map<String, String> roles,
+        Optional<SignOn> provider,
+        int skip) {
+    /** Of each list at a time. */
+    public static final int ROWS = 50;
+
+    static AccessPage of(Visit visit) {
+        List<AccountView> accounts =
+                visit.recent("accounts", Duration.ofSeconds(1), api -> api.accounts(null))
+                        .value()
+                        .all();
+
+        return new AccessPage(
+                accounts,
+                visit.recent(
+                                "operators",
+                                Duration.ofSeconds(30),
+                                api ->
+                                        api.certificates().stream()
+                                                .filter(c -> c.identity().startsWith("operator/"))
+                                                .toList())
+                        .value(),
+                visit.recent("roles", Duration.ofSeconds(30), AccessPage::rolesAt).value(),
+                visit
+                        .recent(
+                                "sign-on",
+                                Duration.ofSeconds(1),
+                                api -> api.resources(Resource.Type.SIGN_ON.word()))
+                        .value()
+                        .stream()
+                        .filter(r -> r.name().equals(SignOn.name(false)))
+                        .findFirst()
+                        .map(r -> SignOn.of(r.info())),
+                visit.field("skip").matches("\\d{1,6}")
+                        ? Integer.parseInt(visit.field("skip"))
+                        : 0);
+    }
+
+    private static Map<String, String> rolesAt(NodeApi api) {
+        return api.resources(Resource.Type.OPERATOR.word()).stream()
+                .map(r -> OperatorResource.of(r.toResource()))
+                .collect(Collectors.toMap(OperatorResource::name, o -> o.rights().title()));
+    }
+
+    /** People. */
+    public List<AccountView> users() {
+        return accounts.stream().filter(a -> a.way() != AccountView.Way.TOKEN).toList();
+    }
+
+    /** Scripts. */
+    public List<AccountView> tokens() {
+        return accounts.stream().filter(a -> a.way() == AccountView.Way.TOKEN).toList();
+    }
+
+    /** The rows of a list that are shown. */
+    public <T> List<T> shown(List<T> all) {
+        return all.stream().skip(skip).limit(ROWS).toList();
+    }
+
+    /** Whether a list goes on. */
+    public boolean hasMore() {
+        return Stream.of(users(), tokens(), operators).anyMatch(all -> all.size() > skip + ROWS);
+    }
+
+    private Stream<AccountView> able() {
+        return accounts.stream()
+                .filter(a ->
+                        a.problem() == null
+                                && (a.way().hasPassword()
+                                        || (a.way().needsProvider() && provider.isPresent())));
+    }
+
+    /** The state in a sentence. */
+    public String title() {
+        long weak = able().filter(a -> a.way() == AccountView.Way.PASSWORD).count();
+        return Words.count(able().count(), "user")
+                + " can sign in"
+                + (weak == 0 ? "" : ", " + weak + " with a password alone");
+    }
+
+    /** Whether somebody could take over in the browser while the provider is down. */
+    public boolean isReadyForDisaster() {
+        return able().anyMatch(a ->
+                a.way().hasPassword() && Rights.parse(a.rights()).may(Permission.MOVE));
+    }
+}

@@ -1,0 +1,80 @@
+package io.holdfast.node.console.admin;
+
+import io.holdfast.node.api.AlertApi;
+import io.holdfast.node.api.ResourceView;
+import io.holdfast.node.api.StatusView.Need;
+import io.holdfast.standard.AlertResource;
+import io.holdfast.web.page.Words;
+import java.util.List;
+import java.util.Optional;
+
+/**
+ * What needs somebody, and who is told of it.
+ *
+ * @param routes empty when the person may not see them
+ */
+public record AlertsPage(List<Need> needs, Optional<List<Way>> routes) {
+    /**
+     * One alert.
+     *
+     * @param to where it goes
+     * @param tells of what
+     * @param problem why it may not arrive; or empty
+     */
+    public record Way(String name, String to, String tells, String problem) {}
+
+    static AlertsPage of(List<Need> needs, Optional<List<ResourceView>> alerts) {
+        return new AlertsPage(
+                needs,
+                alerts.map(all ->
+                        all.stream()
+                                .map(a -> way(AlertResource.of(a.toResource()), needs))
+                                .toList()));
+    }
+
+    private static Way way(AlertResource alert, List<Need> needs) {
+        String to =
+                switch (alert.via()) {
+                    case MAIL -> "Mail to " + String.join(", ", alert.mail().orElseThrow().to());
+                    case PROGRAM -> "Program " + alert.program().orElseThrow();
+                    case SLACK -> "Slack";
+                    case TEAMS -> "Teams";
+                    case WEBHOOK -> "A webhook";
+                };
+        return new Way(
+                alert.name(),
+                to,
+                (alert.severity() == AlertResource.Severity.CRITICAL
+                                ? "What is critical"
+                                : "Everything")
+                        + alert.owner().map(o -> ", of the clients of " + o).orElse("")
+                        + alert.group().map(g -> ", of group " + g).orElse(""),
+                needs.stream()
+                        .filter(n ->
+                                n.kind().equals("alert-fails")
+                                        && n.subject()
+                                                .startsWith("alert " + alert.name() + " at node "))
+                        .map(Need::what)
+                        .findFirst()
+                        .orElse(""));
+    }
+
+    /** The state in a sentence. */
+    public String title() {
+        boolean deaf = routes.filter(List::isEmpty).isPresent();
+        return needs.isEmpty()
+                ? "Nothing needs anybody" + (deaf ? ", but nobody would be told" : "")
+                : Words.count(needs.size(), "thing")
+                        + (needs.size() == 1 ? " needs" : " need")
+                        + " somebody"
+                        + (deaf ? ", and nobody is told" : "");
+    }
+
+    /** What a test has shown, in a sentence. */
+    public static String verdict(List<AlertApi.AlertTried> tried) {
+        long failed = tried.stream().filter(t -> t.problem() != null).count();
+        return failed == 0
+                ? "Every node has sent the test"
+                : failed + " of " + Words.count(tried.size(), "node") + " could not send the test";
+    }
+}

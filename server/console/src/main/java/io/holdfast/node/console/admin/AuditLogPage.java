@@ -1,0 +1,113 @@
+package io.holdfast.node.console.admin;
+
+import io.holdfast.node.api.AuditApi;
+import io.holdfast.node.api.AuditView;
+import io.holdfast.standard.Deed;
+import io.holdfast.web.page.Links;
+import io.holdfast.web.page.Words;
+import java.time.Duration;
+import java.time.Instant;
+import java.time.temporal.ChronoUnit;
+import java.util.List;
+import java.util.stream.Stream;
+
+/** What the page of the audit log says. */
+public record AuditLogPage(Asked asked, AuditApi.AuditPage found) {
+    /**
+     * The filters, as the address has them; an empty one is not set.
+     *
+     * @param days how far back
+     * @param before a number of an entry
+     */
+    public record Asked(String who, String text, String result, String days, String before) {
+        /** Drops what is no number. */
+        public Asked {
+            days = days.matches("[1-9][0-9]{0,3}") ? days : "";
+            before = before.matches("[0-9]{1,18}") ? before : "";
+        }
+
+        AuditApi.AuditFilter filter(Instant now) {
+            return new AuditApi.AuditFilter(
+                    who.isEmpty() ? null : who,
+                    text,
+                    result.isEmpty() ? null : result,
+                    days.isEmpty()
+                            ? null
+                            : ChronoUnit.MICROS.between(
+                                    Instant.EPOCH,
+                                    now.minus(Duration.ofDays(Long.parseLong(days)))),
+                    before.isEmpty() ? null : Long.valueOf(before),
+                    Rows.EACH);
+        }
+
+        /** Whether it is the newest entries, all of them. */
+        public boolean isPlain() {
+            return (who + text + result + days + before).isEmpty();
+        }
+
+        /** The same list, before this entry. */
+        public String link(Object entry) {
+            return Links.to(
+                    "/audit", "who", who, "text", text, "result", result, "days", days, "before",
+                    entry);
+        }
+
+        /** The command that lists the same. */
+        public String command() {
+            Stream<String> options =
+                    Stream.of(
+                                    List.of("--who", who),
+                                    List.of("--text", text),
+                                    List.of("--result", result),
+                                    List.of("--since", days.isEmpty() ? "" : days + "d"),
+                                    List.of("--before", before))
+                            .filter(o -> !o.getLast().isEmpty())
+                            .flatMap(List::stream);
+            return Links.command(
+                    Stream.concat(Stream.of("audit", "list"), options).toArray(String[]::new));
+        }
+    }
+
+    /** The state in a sentence. */
+    public String title() {
+        return (found.size() == 0
+                        ? "The audit log has not begun"
+                        : "The audit log has "
+                                + Words.count(found.size())
+                                + (found.size() == 1 ? " entry" : " entries"))
+                + (found.waiting() == 0
+                        ? ""
+                        : "; "
+                                + Words.count(found.waiting())
+                                + (found.waiting() == 1 ? " waits" : " wait")
+                                + " to enter");
+    }
+
+    /** What waits, then what has entered; newest first. */
+    public List<AuditView> rows() {
+        return Stream.concat(found.noted().stream(), found.entries().stream()).toList();
+    }
+
+    /** Of a result's badge. */
+    public static String tone(AuditView entry) {
+        return switch (Deed.Result.ofWord(entry.result())) {
+            case DONE, WAITS -> "";
+            case UNKNOWN -> "warn";
+            case REFUSED, FAILED -> "bad";
+        };
+    }
+
+    /** What all nodes have found, in a sentence. */
+    public static String verdict(List<AuditApi.AuditProof> proofs) {
+        long answered = proofs.stream().filter(AuditApi.AuditProof::answered).count();
+        return proofs.stream().anyMatch(p -> p.answered() && !p.problems().isEmpty())
+                ? "The audit log is not whole"
+                : answered == proofs.size()
+                        ? "The audit log is whole at every node"
+                        : "The audit log is whole at "
+                                + answered
+                                + " of "
+                                + proofs.size()
+                                + " nodes; the rest is unknown";
+    }
+}

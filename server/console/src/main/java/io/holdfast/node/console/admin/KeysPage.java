@@ -1,0 +1,91 @@
+package io.holdfast.node.console.admin;
+
+import io.holdfast.node.api.CertificateView;
+import io.holdfast.node.api.Moment;
+import io.holdfast.node.api.ResourceView;
+import io.holdfast.node.init.ClusterInit;
+import io.holdfast.node.init.Invitation;
+import io.holdfast.standard.Resource;
+import io.holdfast.standard.RevocationResource;
+import io.holdfast.web.page.Words;
+import java.time.Instant;
+import java.time.temporal.ChronoUnit;
+import java.util.Comparator;
+import java.util.List;
+import java.util.SortedMap;
+import java.util.TreeMap;
+import java.util.function.Function;
+
+/**
+ * Keys, certificates and invitations; no secret of any.
+ *
+ * @param certificates those in trouble first, then by their end
+ * @param keys by name, how many clients each has
+ * @param revocations newest first
+ */
+public record KeysPage(
+        List<CertificateView> certificates,
+        SortedMap<String, Integer> keys,
+        List<Invitation> invitations,
+        List<RevocationResource> revocations) {
+
+    static KeysPage of(
+            List<CertificateView> certificates,
+            Function<Resource.Type, List<ResourceView>> record) {
+        SortedMap<String, Integer> keys = new TreeMap<>();
+        record.apply(Resource.Type.DOMAIN_KEY).forEach(key -> keys.put(key.name(), 0));
+        record.apply(Resource.Type.CLIENT)
+                .forEach(c ->
+                        keys.merge(
+                                c.info().getOrDefault("domainKey", ClusterInit.DOMAIN_KEY),
+                                1,
+                                Integer::sum));
+        return new KeysPage(
+                certificates.stream()
+                        .sorted(
+                                Comparator.comparing((CertificateView c) -> !c.endsSoon())
+                                        .thenComparing(c -> c.problem() == null)
+                                        .thenComparingLong(
+                                                c -> c.until() == null ? 0 : c.until().micros())
+                                        .thenComparing(CertificateView::identity))
+                        .toList(),
+                keys,
+                record.apply(Resource.Type.INVITATION).stream()
+                        .map(r -> Invitation.of(r.toResource()))
+                        .toList(),
+                record.apply(Resource.Type.REVOCATION).stream()
+                        .sorted(Comparator.comparing(ResourceView::id).reversed())
+                        .map(r -> RevocationResource.of(r.toResource()))
+                        .toList());
+    }
+
+    /** The state in a sentence. */
+    public String title() {
+        long soon = certificates.stream().filter(CertificateView::endsSoon).count();
+        long unknown = certificates.stream().filter(c -> c.until() == null).count();
+        return soon > 0
+                ? Words.count(soon, "certificate") + " must be renewed"
+                : unknown > 0
+                        ? "No certificate is known to end soon; "
+                                + Words.count(unknown)
+                                + " could not be seen"
+                        : "No certificate ends soon";
+    }
+
+    /** Whether a key can be removed. */
+    public boolean isSpare(String key) {
+        return keys.getOrDefault(key, 0) == 0 && !key.equals(ClusterInit.DOMAIN_KEY);
+    }
+
+    /** When an invitation ends. */
+    public static Moment end(Invitation invitation) {
+        return Moment.of(ChronoUnit.MICROS.between(Instant.EPOCH, invitation.until()));
+    }
+
+    /** What has become of an invitation. */
+    public static String state(Invitation invitation, Instant now) {
+        return invitation.isTaken()
+                ? "taken, not finished"
+                : now.isAfter(invitation.until()) ? "expired" : "not used";
+    }
+}

@@ -1,0 +1,46 @@
+package io.holdfast.node.console.admin;
+
+import io.holdfast.node.api.ApiException;
+import io.holdfast.node.api.ResourceView;
+import io.holdfast.node.api.StatusView;
+import java.util.List;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * What holds for the whole cluster.
+ *
+ * @param fourEyes whether a second person is asked
+ * @param contacts whom to call
+ * @param error of the form that was just sent
+ */
+public record SettingsPage(
+        boolean fourEyes, List<ResourceView> contacts, @Nullable ApiException error) {
+
+    /** What happens when a site is lost, in a sentence. */
+    public static String title(StatusView status) {
+        return title(
+                status.replication(),
+                status.ackPolicy().equals("protection") && status.ackPolicyBinds(),
+                takeover(status));
+    }
+
+    static String title(String replication, boolean refuses, String takeover) {
+        return replication.equals("NONE")
+                ? "This cluster has one site, so nobody can take over"
+                : "Without the other site, "
+                        + (refuses ? "changes are refused" : "work goes on")
+                        + "; a takeover "
+                        + switch (takeover) {
+                            case "off" -> "needs a person";
+                            case "metadata" -> "comes by itself";
+                            default -> "comes by itself if it loses no backup";
+                        };
+    }
+
+    /** {@code off}, or what an automatic failover waits for. */
+    public static String takeover(StatusView status) {
+        return "on".equals(status.autoFailover())
+                ? String.valueOf(status.autoFailoverRequires())
+                : "off";
+    }
+}

@@ -1,0 +1,62 @@
+package io.holdfast.node.console.approvals;
+
+import io.holdfast.node.api.ApiException;
+import io.holdfast.node.api.ApprovalApi;
+import io.holdfast.node.api.Saved;
+import io.holdfast.node.console.Visit;
+import io.holdfast.web.page.Pages;
+import io.micronaut.http.HttpResponse;
+import io.micronaut.http.annotation.Get;
+import io.micronaut.http.annotation.Post;
+import java.util.UUID;
+import java.util.function.Function;
+
+/** The requests that wait for a second person, and each of them. */
+@Pages
+class ApprovalPages {
+    @Get("/approvals")
+    HttpResponse<?> list(Visit visit) {
+        return visit.page(
+                "approvals/list",
+                new QueuePage(visit.api().approvals(), visit.name(), visit.rights()));
+    }
+
+    @Get("/approvals/{id}")
+    HttpResponse<?> request(Visit visit, UUID id) {
+        return visit.page("approvals/request", RequestPage.of(visit.api().approvals(), id, null));
+    }
+
+    @Post("/approvals/{id}/approve")
+    HttpResponse<?> approve(Visit visit, UUID id) {
+        return decide(
+                visit,
+                id,
+                verdict -> {
+                    if (!visit.field("cluster").strip().equalsIgnoreCase(visit.status().name())) {
+                        throw new ApiException(
+                                ApiException.Kind.USAGE,
+                                "That is not the name of this cluster.",
+                                "Type " + visit.status().name() + " to approve.");
+                    }
+                    return visit.api().approve(verdict);
+                });
+    }
+
+    @Post("/approvals/{id}/reject")
+    HttpResponse<?> reject(Visit visit, UUID id) {
+        return decide(visit, id, visit.api()::reject);
+    }
+
+    private static HttpResponse<?> decide(
+            Visit visit, UUID id, Function<ApprovalApi.Verdict, Saved<ApprovalApi.Request>> call) {
+        try {
+            return visit.done(
+                    "/approvals",
+                    RequestPage.toast(
+                            call.apply(new ApprovalApi.Verdict(id, visit.field("reason")))));
+        } catch (ApiException e) {
+            return visit.page("approvals/request", RequestPage.of(visit.api().approvals(), id, e))
+                    .status(e.httpStatus());
+        }
+    }
+}

@@ -1,0 +1,63 @@
+package io.holdfast.node.console.backups;
+
+import io.holdfast.node.api.Requests;
+import io.holdfast.node.console.Visit;
+import io.holdfast.web.page.Pages;
+import io.micronaut.http.HttpResponse;
+import io.micronaut.http.annotation.Get;
+import io.micronaut.http.annotation.Post;
+import java.nio.charset.StandardCharsets;
+import java.util.UUID;
+
+/** Jobs, Job, Clients and Client. */
+@Pages
+class BackupPages {
+    @Get("/jobs")
+    HttpResponse<?> jobs(Visit visit) {
+        return visit.page("backups/jobs", JobsPage.of(visit));
+    }
+
+    @Get("/jobs/{id}")
+    HttpResponse<?> job(Visit visit, UUID id) {
+        return visit.page("backups/job", JobPage.of(visit, id));
+    }
+
+    @Get("/jobs/{id}/log")
+    HttpResponse<?> log(Visit visit, UUID id) {
+        return HttpResponse.ok(JobPage.text(visit.api().job(id)).getBytes(StandardCharsets.UTF_8))
+                .contentType("text/plain; charset=utf-8")
+                .header("Content-Disposition", "attachment; filename=job-" + id + ".log");
+    }
+
+    @Post("/jobs/{id}/cancel")
+    HttpResponse<?> cancel(Visit visit, UUID id) {
+        return visit.done(
+                "/jobs/" + id,
+                switch (visit.api().cancelJob(id).state()) {
+                    case OPEN -> "Asked to stop";
+                    case CANCELLED -> "Cancelled";
+                    case COMPLETE, COMPLETE_WITH_WARNINGS, FAILED, CHECKPOINTED ->
+                            "It had ended already";
+                });
+    }
+
+    @Get("/clients")
+    HttpResponse<?> clients(Visit visit) {
+        return visit.page("backups/clients", ClientsPage.of(visit));
+    }
+
+    @Get("/clients/{name}")
+    HttpResponse<?> client(Visit visit, String name) {
+        return visit.page("backups/client", ClientPage.of(visit, name));
+    }
+
+    @Post("/clients/{name}/backup")
+    HttpResponse<?> backUp(Visit visit, String name) {
+        String level = visit.field("level").isEmpty() ? "incremental" : visit.field("level");
+        return visit.go(
+                "/jobs/"
+                        + visit.api()
+                                .startBackup(new Requests.Backup(name, null, level, null))
+                                .id());
+    }
+}

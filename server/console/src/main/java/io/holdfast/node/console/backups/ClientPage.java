@@ -1,0 +1,201 @@
+package io.holdfast.node.console.backups;
+
+import io.holdfast.node.api.ApiException;
+import io.holdfast.node.api.CatalogApi;
+import io.holdfast.node.api.ClientView;
+import io.holdfast.node.api.HistoryApi;
+import io.holdfast.node.api.HistoryView;
+import io.holdfast.node.api.HoldView;
+import io.holdfast.node.api.JobSearchApi;
+import io.holdfast.node.api.Moment;
+import io.holdfast.node.api.NodeApi;
+import io.holdfast.node.api.Outcomes;
+import io.holdfast.node.api.PieceView;
+import io.holdfast.node.api.Protection;
+import io.holdfast.node.api.Requests;
+import io.holdfast.node.console.Visit;
+import io.holdfast.standard.Letters;
+import io.holdfast.standard.Resource;
+import io.holdfast.web.model.BackupChoices;
+import io.holdfast.web.model.JobWords;
+import io.holdfast.web.model.Strip;
+import io.holdfast.web.page.Links;
+import io.holdfast.web.page.Words;
+import java.time.LocalDate;
+import java.util.List;
+import java.util.Objects;
+import java.util.UUID;
+import java.util.function.Supplier;
+
+/**
+ * One client.
+ *
+ * @param history of it alone
+ * @param plan when it is backed up next, and how it stands to its targets
+ * @param points newest first; one more than is shown, where there are more
+ * @param jobs its newest
+ */
+public record ClientPage(
+        Query query,
+        HistoryView history,
+        Resource resource,
+        ClientView plan,
+        Part<CatalogApi.PieceList> points,
+        Part<List<HoldView>> holds,
+        List<JobSearchApi.Row> jobs) {
+    private static final int FIRST_POINTS = 8;
+    private static final int JOBS = 5;
+
+    static ClientPage of(Visit visit, String name) {
+        Query query = Query.of(visit, Links.client(name), "days", "until");
+        return visit.kept(query.toString(), api -> ask(api, name, query)).value();
+    }
+
+    private static ClientPage ask(NodeApi api, String name, Query query) {
+        HistoryView history = api.history(new HistoryApi.Period(name, days(query)));
+        Supplier<ApiException> none =
+                () ->
+                        new ApiException(
+                                ApiException.Kind.NOT_FOUND,
+                                "There is no client '" + name + "'",
+                                "See the list of clients.");
+        UUID id = history.clients().stream().findFirst().orElseThrow(none).id();
+        var older =
+                new Requests.PieceFilter(
+                        name,
+                        shown(query) + 1,
+                        false,
+                        query.number("until", Long.MAX_VALUE, Long.MAX_VALUE));
+        return new ClientPage(
+                query,
+                history,
+                api.resources("client").stream()
+                        .filter(r -> r.id().equals(id))
+                        .findFirst()
+                        .orElseThrow(none)
+                        .toResource(),
+                api.clients().stream().filter(c -> c.id().equals(id)).findFirst().orElseThrow(none),
+                Part.of(() -> api.listPieces(older)),
+                Part.of(api::holds),
+                api
+                        .searchJobs(new JobSearchApi.Search(null, name, null, null, 0, null, 0))
+                        .rows()
+                        .stream()
+                        .limit(JOBS)
+                        .toList());
+    }
+
+    private static int days(Query query) {
+        return (int) Math.max(2, query.number("days", Strip.DAYS, 366));
+    }
+
+    /** How many days were asked for. */
+    public int days() {
+        return days(query);
+    }
+
+    private static int shown(Query query) {
+        return query.given("until") == null ? FIRST_POINTS : JobSearchApi.PAGE;
+    }
+
+    /** How many points are shown at most. */
+    public int shown() {
+        return shown(query);
+    }
+
+    /** How it stands. */
+    public HistoryView.Client client() {
+        return history.clients().getFirst();
+    }
+
+    /** Its outcomes, in a few words. */
+    public String outcomes() {
+        Outcomes all = client().total();
+        if (all.due() == 0) {
+            return "no backup yet in this time";
+        }
+        if (all.atBoth() == all.due()) {
+            return Words.count(all.due(), "backup") + ", all copied to both sites";
+        }
+        return Words.count(all.good())
+                + " good ("
+                + all.percent()
+                + ")"
+                + some(all.good() - all.atBoth(), "of them at one site")
+                + some(all.failed(), "failed")
+                + some(all.missed(), "missed")
+                + some(all.cancelled(), "cancelled");
+    }
+
+    private static String some(long count, String what) {
+        return count == 0 ? "" : ", " + Words.count(count) + " " + what;
+    }
+
+    /** Whether a point is proven at both sites, kept by both, and both answer. */
+    public boolean isAtBoth(PieceView point) {
+        return isCopied(point) && client().silentSite() == null;
+    }
+
+    private static boolean isCopied(PieceView point) {
+        return point.protection() == Protection.DR_PROTECTED && point.keptAt().size() == 2;
+    }
+
+    /** Where a point is. */
+    public String where(PieceView point) {
+        if (BackupChoices.isGone(point)) {
+            return Letters.lower(point.state());
+        }
+        if (isCopied(point) && !isAtBoth(point)) {
+            return "now only at " + ("dr".equals(client().silentSite()) ? "local" : "DR");
+        }
+        return isAtBoth(point)
+                ? "both sites"
+                : point.keptAt().size() == 1 ? "only at " + point.keptAt().getFirst() : "one site";
+    }
+
+    /** How long a point is kept. */
+    public String keptUntil(PieceView point) {
+        Moment expiry = point.expiry();
+        return Objects.requireNonNullElse(holds.value(), List.<HoldView>of()).stream()
+                .filter(hold ->
+                        hold.piece() == null
+                                ? point.client().equals(hold.client())
+                                : point.piece().equals(hold.piece()))
+                .map(hold -> "on hold: " + JobWords.brief(hold.reason()))
+                .findFirst()
+                .orElse(
+                        expiry != null
+                                ? Words.date(expiry)
+                                : point.byPolicy() ? "by its policy" : "for ever");
+    }
+
+    /** The beginning of each day, in epoch seconds. */
+    public List<Long> times() {
+        return history.days().stream()
+                .map(day -> LocalDate.parse(day.date()).toEpochDay() * 86_400)
+                .toList();
+    }
+
+    private long most() {
+        return history.days().stream()
+                .mapToLong(day -> day.outcomes().storedBytes())
+                .reduce(1, Math::max);
+    }
+
+    private int thousands() {
+        return Math.min(4, (int) (Math.log10((double) most()) / 3));
+    }
+
+    /** The unit of {@link #stored}. */
+    public String unit() {
+        return List.of("B", "kB", "MB", "GB", "TB").get(thousands());
+    }
+
+    /** What it stored on each day. */
+    public List<Double> stored() {
+        double unit = Math.pow(1000, thousands());
+        return history.days().stream()
+                .map(day -> Math.rint(day.outcomes().storedBytes() / unit * 100) / 100)
+                .toList();
+    }
+}

@@ -1,0 +1,133 @@
+package io.holdfast.node.console.backups;
+
+import io.holdfast.node.api.HistoryApi;
+import io.holdfast.node.api.HistoryView;
+import io.holdfast.node.api.HistoryView.Client;
+import io.holdfast.node.api.JobSearchApi;
+import io.holdfast.node.api.NodeApi;
+import io.holdfast.node.api.ResourceView;
+import io.holdfast.node.console.Clients;
+import io.holdfast.node.console.Visit;
+import io.holdfast.standard.ClientResource;
+import io.holdfast.standard.Letters;
+import io.holdfast.web.page.Words;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.stream.Collectors;
+
+/**
+ * The list of clients, the worst first.
+ *
+ * @param resources by name
+ */
+public record ClientsPage(
+        Query query,
+        HistoryView history,
+        Map<String, ResourceView> resources,
+        Clients parsed,
+        boolean hasTwoSites) {
+    static ClientsPage of(Visit visit) {
+        return new ClientsPage(
+                Query.of(visit, "/clients", "q", "show", "skip"),
+                visit.kept("history", api -> api.history(HistoryApi.Period.MONTH)).value(),
+                resources(visit.api()),
+                visit.clients(),
+                !visit.status().replication().equals("NONE"));
+    }
+
+    static Map<String, ResourceView> resources(NodeApi api) {
+        return api.resources("client").stream()
+                .collect(Collectors.toMap(ResourceView::name, r -> r));
+    }
+
+    /** The state, in a sentence. */
+    public String title() {
+        List<Client> inUse = history.clients().stream().filter(c -> !c.retired()).toList();
+        if (inUse.isEmpty()) {
+            return "No client is backed up";
+        }
+        long troubled = inUse.stream().filter(c -> c.trouble() != null).count();
+        if (troubled > 0) {
+            return Words.count(troubled)
+                    + " of "
+                    + Words.count(inUse.size(), "client")
+                    + (troubled == 1 ? " needs attention" : " need attention");
+        }
+        String silent = inUse.getFirst().silentSite();
+        if (silent != null) {
+            return "Backups can be restored at one site only: "
+                    + (silent.equals("dr") ? "DR" : "local")
+                    + " does not answer";
+        }
+        long safe =
+                inUse.stream().filter(c -> hasTwoSites ? c.atBoth() : c.newest() != null).count();
+        return Words.count(safe)
+                + " of "
+                + Words.count(inUse.size(), "client")
+                + (hasTwoSites
+                        ? " can be restored to the newest point at both sites"
+                        : " can be restored");
+    }
+
+    /** Those that the search finds, of {@code critical} ones, those that need {@code attention}, or else all. */
+    public List<Client> matching(String show) {
+        String text = query.text("q").strip().transform(Letters::lower);
+        return history.clients().stream()
+                .filter(c -> resources.containsKey(c.name()))
+                .filter(c ->
+                        switch (show) {
+                            case "critical" -> c.critical();
+                            case "attention" ->
+                                    !c.retired()
+                                            && (c.trouble() != null
+                                                    || c.newest() == null
+                                                    || hasTwoSites && !c.atBoth());
+                            default -> true;
+                        })
+                .filter(c -> text.isEmpty() || words(c).contains(text))
+                .toList();
+    }
+
+    private String words(Client client) {
+        ClientResource view = resource(client);
+        return String.join(
+                        " ",
+                        client.name(),
+                        client.group(),
+                        client.policy(),
+                        view.address().toString(),
+                        view.owner())
+                .transform(Letters::lower);
+    }
+
+    /** Those on this page. */
+    public List<Client> rows() {
+        return matching(query.text("show")).stream()
+                .skip(query.skip())
+                .limit(JobSearchApi.PAGE)
+                .toList();
+    }
+
+    /** How one of the rows is set up. */
+    public ClientResource resource(Client client) {
+        return parsed.read(Objects.requireNonNull(resources.get(client.name())));
+    }
+
+    /** What the loss of site local would mean for it. */
+    public String afterLoss(Client client) {
+        if (!client.atBoth()
+                && client.points() >= 0
+                && client.pointsAtOneSite() >= client.points()) {
+            return "no point at both sites";
+        }
+        if (!client.retired()
+                && (resource(client).drAddress().isPresent()
+                        || resource(client).isAtNeitherSite())) {
+            return "backups go on";
+        }
+        return client.critical() && !client.retired()
+                ? "no address at DR"
+                : client.atBoth() || client.points() > 0 ? "can be restored" : "unknown";
+    }
+}

@@ -1,0 +1,232 @@
+package io.holdfast.node.console.backups;
+
+import io.holdfast.node.api.JobSearchApi;
+import io.holdfast.node.api.JobSearchApi.Row;
+import io.holdfast.node.api.JobSearchApi.Sample;
+import io.holdfast.node.api.JobView;
+import io.holdfast.node.console.Visit;
+import io.holdfast.standard.Permission;
+import io.holdfast.web.model.JobWords;
+import io.holdfast.web.page.Words;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Optional;
+import java.util.UUID;
+import java.util.function.Predicate;
+import java.util.function.ToLongFunction;
+import java.util.regex.Pattern;
+import java.util.stream.Collectors;
+import java.util.stream.IntStream;
+
+/**
+ * One job.
+ *
+ * @param detail its log and identifiers
+ * @param may what the person may do with its client
+ */
+public record JobPage(
+        JobSearchApi.Course course,
+        Part<JobView> detail,
+        boolean hasTwoSites,
+        Predicate<Permission> may) {
+    private static final int LINES = 80;
+    private static final int LINE = 300;
+
+    private static final List<Hint> HINTS =
+            List.of(
+                    new Hint(
+                            "agent did not answer",
+                            "Its agent is stopped, or the machine or the way to it is down. On the machine:",
+                            "sudo systemctl status --all 'holdfast-agent@*'"),
+                    new Hint(
+                            "no space|is full",
+                            "A disk is full. See what fills the stores, and what could go:",
+                            "holdfast gc --dry-run"),
+                    new Hint(
+                            "permission denied",
+                            "The agent's user may not read or write there. See as whom it runs, on the machine:",
+                            "systemctl show 'holdfast-agent@*' --property Id,User"),
+                    new Hint(
+                            "no such file|does not exist|not mounted",
+                            "A folder is not there. Mount its disk, or correct the client's sources. On the machine:",
+                            "findmnt"),
+                    new Hint(
+                            "certificate|revoked",
+                            "One side does not trust the other. See whose certificate has ended:",
+                            "holdfast certificates"),
+                    new Hint(
+                            "corrupt|damaged",
+                            "Stored data is damaged. Have the stores read and mend themselves:",
+                            "holdfast verify"),
+                    new Hint(
+                            "catalog|storage|ack policy",
+                            "A part of the cluster did not do its share. See how it stands:",
+                            "holdfast status"));
+
+    /** What to do about the failures whose message matches {@code about}. */
+    public record Hint(String about, String advice, String command) {}
+
+    /** A step of its way; {@code tone} is {@code wait} for one that it has not reached. */
+    public record Step(String tone, String text, String figure) {}
+
+    static JobPage of(Visit visit, UUID id) {
+        Duration live = Duration.ofMillis(500);
+        JobSearchApi.Course course =
+                visit.recent("course " + id, live, api -> api.jobCourse(id)).value();
+        Row job = course.job();
+        Part<JobView> detail =
+                Part.of(() ->
+                        visit.recent(
+                                        "job " + id + job.outcome(),
+                                        JobWords.runs(job) ? live : Duration.ofMinutes(1),
+                                        api -> api.job(id))
+                                .value());
+        return new JobPage(
+                course,
+                detail,
+                !visit.status().replication().equals("NONE"),
+                permission ->
+                        visit.rights().may(permission)
+                                || Optional.ofNullable(
+                                                ClientsPage.resources(visit.api())
+                                                        .get(job.clientName()))
+                                        .filter(client ->
+                                                visit.rights().may(permission, client.toResource()))
+                                        .isPresent());
+    }
+
+    /** The job in short. */
+    public Row job() {
+        return course.job();
+    }
+
+    /** What happened to it, as far as the person may read that. */
+    public String message() {
+        JobView whole = detail.value();
+        return isBackup() || whole == null ? job().message() : whole.message();
+    }
+
+    /** Else it is a restore. */
+    public boolean isBackup() {
+        return job().kind().equals("backup");
+    }
+
+    /** Whether it has made a piece that is still kept. */
+    public boolean canBeRestored() {
+        return List.of("both-sites", "one-site").contains(job().outcome());
+    }
+
+    /** Whether it runs, and the person may stop it. */
+    public boolean canBeCancelled() {
+        return JobWords.runs(job())
+                && may.test(isBackup() ? Permission.BACK_UP : Permission.RESTORE);
+    }
+
+    /** Of a failure whose kind is known. */
+    public Optional<Hint> hint() {
+        return HINTS.stream()
+                .filter(hint ->
+                        job().outcome().equals("failed")
+                                && Pattern.compile(hint.about(), Pattern.CASE_INSENSITIVE)
+                                        .matcher(message())
+                                        .find())
+                .findFirst();
+    }
+
+    /** Its way, and how far it has come. */
+    public List<Step> steps() {
+        boolean made = canBeRestored() || List.of("done", "expired").contains(job().outcome());
+        JobView.Progress progress = job().progress();
+        List<Step> steps = new ArrayList<>();
+        steps.add(new Step("good", "Ordered", Words.clock(Words.instant(job().started()))));
+        steps.add(
+                new Step(
+                        made ? "good" : JobWords.tone(job()),
+                        isBackup()
+                                ? "Read and store"
+                                : job().kind().equals("restore") ? "Fetch and write" : "Compare",
+                        progress == null ? "" : Words.span(progress.seconds())));
+        if (isBackup() && (canBeRestored() || JobWords.runs(job()))) {
+            steps.add(new Step(made ? "good" : "wait", "Safe at one site", ""));
+            if (hasTwoSites) {
+                steps.add(
+                        new Step(
+                                job().outcome().equals("both-sites") ? "good" : "wait",
+                                "Copied to both sites",
+                                Optional.ofNullable(detail.value())
+                                        .map(JobView::protectedSeconds)
+                                        .map(s -> "+" + Words.span(s))
+                                        .orElse("")));
+            }
+        }
+        return steps;
+    }
+
+    /** The times of {@link #speeds}, in epoch seconds. */
+    public List<Long> times() {
+        return course.samples().stream().skip(1).map(sample -> sample.millis() / 1000).toList();
+    }
+
+    /** MB a second from each sample to the next. */
+    public List<Double> speeds() {
+        List<Sample> all = course.samples();
+        return IntStream.range(1, all.size())
+                .mapToObj(i -> speed(all.get(i - 1), all.get(i), Sample::bytesRead))
+                .toList();
+    }
+
+    /** What the chart says; there must be two samples. */
+    public String pace() {
+        Sample first = course.samples().getFirst();
+        Sample last = course.samples().getLast();
+        return speed(first, last, Sample::bytesRead)
+                + " MB/s on average"
+                + (isBackup() ? ", " + speed(first, last, Sample::bytesNew) + " of them new" : "");
+    }
+
+    private static double speed(Sample from, Sample to, ToLongFunction<Sample> bytes) {
+        return Math.rint(
+                        Math.max(0, bytes.applyAsLong(to) - bytes.applyAsLong(from))
+                                / 100.0
+                                / (to.millis() - from.millis()))
+                / 10;
+    }
+
+    /** Why its log has no line: an agent writes none of what goes well. */
+    public String silence() {
+        if (JobWords.runs(job())) {
+            return "Nothing to report so far. Warnings, errors and files that are left out would stand here.";
+        }
+        if (job().warnings() > 0) {
+            return "No line of it is known here: the node that followed it keeps them.";
+        }
+        return message().isEmpty()
+                ? "It ended without a warning or an error. Files that go well are counted above, and not listed."
+                : "This node knows no more of it than stands above.";
+    }
+
+    /** The end of a log, as much as a page has room for. */
+    public static List<JobView.LogLine> tail(JobView job) {
+        return job.log().subList(Math.max(0, job.log().size() - LINES), job.log().size());
+    }
+
+    /** A line as a page shows it. */
+    public static String shown(JobView.LogLine line) {
+        String text = text(line);
+        return (text.length() > LINE ? text.substring(0, LINE) + "…" : text) + "\n";
+    }
+
+    /** All of a log. */
+    static String text(JobView job) {
+        return job.log().stream().map(line -> text(line) + "\n").collect(Collectors.joining());
+    }
+
+    /** A file's name must not pass for another line, nor command a terminal. */
+    private static String text(JobView.LogLine line) {
+        return ((line.level().equals("INFO") ? "" : line.level() + " ")
+                        + (line.path().isEmpty() ? "" : line.path() + ": ")
+                        + line.message())
+                .replaceAll("[\\p{Cc}\\p{Cf}]", "?");
+    }
+}

@@ -1,0 +1,98 @@
+package io.holdfast.node.console.backups;
+
+import io.holdfast.node.api.HistoryApi;
+import io.holdfast.node.api.JobSearchApi;
+import io.holdfast.node.api.Moment;
+import io.holdfast.node.console.Visit;
+import io.holdfast.web.page.Words;
+import java.time.Duration;
+
+/** The list of jobs. */
+public record JobsPage(Query query, JobSearchApi.Found found) {
+    private static final long HOUR_MICROS = 3_600_000_000L;
+
+    static JobsPage of(Visit visit) {
+        Query query =
+                Query.of(visit, "/jobs", "q", "client", "kind", "outcome", "days", "hour", "skip");
+        long hour = hour(query);
+        var search =
+                new JobSearchApi.Search(
+                        query.given("q"),
+                        query.given("client"),
+                        query.given("kind"),
+                        query.given("outcome"),
+                        hour > 0
+                                ? hour
+                                : visit.now().toEpochMilli() * 1000
+                                        - days(query) * 24 * HOUR_MICROS,
+                        hour > 0 ? Long.valueOf(hour + HOUR_MICROS) : null,
+                        query.skip());
+        return new JobsPage(
+                query,
+                visit.recent(
+                                query.toString(),
+                                Duration.ofMillis(500),
+                                api -> api.searchJobs(search))
+                        .value());
+    }
+
+    private static long hour(Query query) {
+        return query.number("hour", 0, Long.MAX_VALUE / 2);
+    }
+
+    private static long days(Query query) {
+        return Math.max(1, query.number("days", 1, HistoryApi.Period.MOST_DAYS));
+    }
+
+    /** How many days were asked for. */
+    public long days() {
+        return days(query);
+    }
+
+    /** The time that the list is of. */
+    public String period() {
+        if (hour(query) > 0) {
+            return "in the hour from " + Words.date(Moment.of(hour(query)));
+        }
+        Moment since = found.keptSince();
+        return since != null
+                ? "since " + Words.date(since)
+                : days() == 1 ? "in the last 24 hours" : "in the last " + days() + " days";
+    }
+
+    /** How many there are, whatever their outcome. */
+    public int all() {
+        return found.outcomes().values().stream().mapToInt(n -> n).sum();
+    }
+
+    /** The state, in a sentence. */
+    public String title() {
+        String jobs =
+                query.given("q") == null
+                                && query.given("client") == null
+                                && query.given("kind") == null
+                        ? "job"
+                        : "matching job";
+        int failed = found.count("failed");
+        return (all() == 0
+                        ? "No " + jobs
+                        : failed == 0
+                                ? "No " + jobs + " failed"
+                                : Words.count(failed)
+                                        + " of "
+                                        + Words.count(all(), jobs)
+                                        + " failed")
+                + " "
+                + period();
+    }
+
+    /** Of the bar of an hour, up to 34. */
+    public int height(JobSearchApi.Hour hour) {
+        return 1
+                + 33
+                        * hour.jobs()
+                        / found.hours().stream()
+                                .mapToInt(JobSearchApi.Hour::jobs)
+                                .reduce(1, Math::max);
+    }
+}

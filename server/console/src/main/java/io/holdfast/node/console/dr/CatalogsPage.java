@@ -1,0 +1,70 @@
+package io.holdfast.node.console.dr;
+
+import io.holdfast.node.api.StatusView.CatalogState;
+import io.holdfast.node.api.StatusView.Need;
+import io.holdfast.web.page.Words;
+import java.util.List;
+import java.util.Map;
+import java.util.stream.Collectors;
+
+/**
+ * The page Catalogs. Pure.
+ *
+ * @param needs those about catalogs are kept
+ */
+public record CatalogsPage(List<CatalogState> catalogs, List<Need> needs) {
+    /** Picks. */
+    public CatalogsPage {
+        needs =
+                needs.stream()
+                        .filter(n ->
+                                n.subject().startsWith("catalog")
+                                        || List.of("catalog", "row-set-aside").contains(n.kind()))
+                        .toList();
+    }
+
+    /** The state in a sentence. */
+    public Head head() {
+        String what =
+                "A catalog lists what was backed up, when, and where it lies. It knows no names of files.";
+        if (catalogs.isEmpty()) {
+            return new Head("This node knows of no catalog", what);
+        }
+        List<String> silent =
+                catalogs.stream()
+                        .filter(c -> !c.reachable())
+                        .map(c -> c.name() + " at " + c.site())
+                        .toList();
+        if (!silent.isEmpty()) {
+            return new Head(
+                    "No answer from catalog " + Checks.some(silent),
+                    "Start the node that serves it. It then fetches what it has missed.");
+        }
+        if (!needs.isEmpty()) {
+            return new Head("The catalogs answer, but need somebody", what);
+        }
+        // Several catalogs of local may have one database at DR.
+        Map<String, Long> bySite =
+                catalogs.stream()
+                        .collect(
+                                Collectors.toMap(
+                                        CatalogState::endpoint, c -> c, (first, _) -> first))
+                        .values()
+                        .stream()
+                        .collect(
+                                Collectors.groupingBy(
+                                        CatalogState::site,
+                                        Collectors.summingLong(CatalogState::pieces)));
+        long local = bySite.getOrDefault("local", 0L);
+        Long dr = bySite.get("dr");
+        return new Head(
+                "The catalogs list "
+                        + Words.count(local, "backup")
+                        + (dr == null
+                                ? ", at local only"
+                                : dr == local
+                                        ? " at each site"
+                                        : " at local, and " + Words.count(dr) + " at DR"),
+                what);
+    }
+}

@@ -1,0 +1,95 @@
+package io.holdfast.node.console.dr;
+
+import io.holdfast.node.api.StatusView.Member;
+import io.holdfast.node.api.StatusView.Need;
+import io.holdfast.web.model.Sites;
+import io.holdfast.web.page.Words;
+import java.util.Comparator;
+import java.util.List;
+import java.util.Objects;
+
+/**
+ * The page Cluster. Pure.
+ *
+ * @param members local's first, the witness last
+ * @param needs those about nodes and sites are kept
+ */
+public record ClusterPage(Sites sites, List<Member> members, List<Need> needs) {
+    private static final List<String> ORDER = List.of("local", "dr", "witness");
+
+    /** Sorts and picks. */
+    public ClusterPage {
+        members =
+                members.stream()
+                        .sorted(
+                                Comparator.comparingInt((Member m) -> ORDER.indexOf(m.site()))
+                                        .thenComparing(Member::node))
+                        .toList();
+        needs =
+                needs.stream()
+                        .filter(n ->
+                                n.subject().startsWith("node") || n.subject().startsWith("site"))
+                        .toList();
+    }
+
+    /** The state in a sentence. */
+    public Head head() {
+        List<String> silent =
+                members.stream().filter(m -> !m.reachable()).map(Member::node).toList();
+        String title =
+                switch (silent.size()) {
+                    case 0 ->
+                            (members.size() == 1
+                                            ? "The one node answers"
+                                            : members.size() == 2
+                                                    ? "Both nodes answer"
+                                                    : "All " + members.size() + " nodes answer")
+                                    + (!sites.hasLeader()
+                                            ? ", but nobody gives orders"
+                                            : needs.isEmpty() ? "" : ", but not all is well");
+                    case 1 -> "Node " + silent.getFirst() + " does not answer";
+                    default -> silent.size() + " of " + members.size() + " nodes do not answer";
+                };
+        long versions =
+                members.stream().map(Member::version).filter(Objects::nonNull).distinct().count();
+        return new Head(
+                title,
+                Sites.title(sites.active())
+                        + " is "
+                        + sites.is(sites.active())
+                        + ", in epoch "
+                        + sites.view().epoch()
+                        + "."
+                        + (versions > 1
+                                ? " The nodes run "
+                                        + Words.count(versions, "version")
+                                        + " of Holdfast."
+                                : ""));
+    }
+
+    /** What a node does, in a word or two. */
+    public String does(Member member) {
+        boolean led = sites.hasLeader() && member.site().equals(sites.active().site());
+        return switch (member.role()) {
+            case "ACTIVE", "AWAIT_CONFIRM" ->
+                    !led ? "waits" : member.leader() ? "leads" : "follows";
+            case "STANDBY" -> "stands by";
+            case "DRAINING" -> "hands over";
+            case "SEALING", "PROMOTING" -> "takes over";
+            case "FENCED", "RECONCILING" -> "fenced";
+            case "WITNESS" -> "votes";
+            case "BOOT" -> "starts";
+            default -> "no answer";
+        };
+    }
+
+    /** The tone of {@link #does}. */
+    public String tone(Member member) {
+        return switch (does(member)) {
+            case "leads" -> "live";
+            case "follows", "stands by", "votes" -> "good";
+            case "no answer" -> "bad";
+            default -> "warn";
+        };
+    }
+}

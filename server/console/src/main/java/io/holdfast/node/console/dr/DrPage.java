@@ -1,0 +1,238 @@
+package io.holdfast.node.console.dr;
+
+import io.holdfast.node.api.ApiException;
+import io.holdfast.node.api.LossLedgerView;
+import io.holdfast.node.api.OutlookView;
+import io.holdfast.node.api.ReconcileView;
+import io.holdfast.node.api.RehearsalView;
+import io.holdfast.node.api.Sizes;
+import io.holdfast.node.api.StandingView;
+import io.holdfast.node.api.StatusView;
+import io.holdfast.node.api.SwitchoverView;
+import io.holdfast.web.model.Sites;
+import io.holdfast.web.model.Sites.Phase;
+import io.holdfast.web.page.Words;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Objects;
+import java.util.Optional;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The page Disaster recovery. Pure.
+ *
+ * @param ahead what a takeover would meet now
+ * @param ledger of the last takeover, where that is of interest
+ * @param report of the return after it
+ * @param move the switchover that this console has begun
+ * @param steps of that
+ */
+public record DrPage(
+        Sites sites,
+        Asked<OutlookView> outlook,
+        List<Check> ahead,
+        Asked<LossLedgerView> ledger,
+        Asked<ReconcileView> report,
+        Optional<Errand.Run<SwitchoverView>> move,
+        List<Check> steps,
+        Optional<Errand.Run<RehearsalView>> rehearsal) {
+    /** The state in a sentence, and what follows from it. */
+    public Head head() {
+        String active = Sites.name(sites.active());
+        String passive = Sites.name(sites.passive());
+        String other = Sites.title(sites.passive());
+        if (moved().isPresent() && sites.hasLeader()) {
+            return new Head(
+                    sites.atDr() ? "The cluster has moved to DR" : "The cluster is home again",
+                    "The move has lost nothing. " + Sites.title(sites.active()) + " is active.");
+        }
+        return switch (isMoving() ? Phase.MOVING : sites.phase()) {
+            case MOVING ->
+                    new Head(
+                            "The active site is being changed …",
+                            "No new job starts meanwhile. It goes on if you leave this page.");
+            case ACTIVE_SILENT ->
+                    new Head(
+                            "The " + active + " site does not answer",
+                            "It is the active one, and silent for "
+                                    + sites.silence(sites.active())
+                                    + ". Start it again; if it is lost, take over.");
+            case WAITS ->
+                    new Head(
+                            Sites.title(sites.active()) + " waits to hear from " + passive,
+                            "It starts no job until it knows that "
+                                    + passive
+                                    + " has not taken over. Start a node there.");
+            case NO_LEADER ->
+                    new Head(
+                            "No node at " + active + " gives orders",
+                            "After a start or a move that takes seconds. If it lasts, start the nodes that do not answer.");
+            case ONE_SITE ->
+                    new Head(
+                            "This cluster has one site, and is lost with it",
+                            "Add a DR site: it receives all that was backed up so far, while backups go on.");
+            case ALONE ->
+                    sites.atDr()
+                            ? new Head(
+                                    "Running from the DR site" + since(),
+                                    "Local does not answer. What is backed up now is only at DR.")
+                            : new Head(
+                                    "The DR site does not answer",
+                                    "Take nothing over: local goes on. What is backed up now is only at local, until DR is started again.");
+            case RETURNING ->
+                    new Head(
+                            other
+                                    + (sites.view().change() == null || sites.tookOver()
+                                            ? " is back, and is being merged"
+                                            : " joins as the standby"),
+                            "It can give no orders. The backups that only it had come over by themselves.");
+            case UNSIGNED ->
+                    new Head(
+                            other + " is back, with changes to look at",
+                            "They never reached "
+                                    + active
+                                    + ". Apply those that you want, then sign the report.");
+            case CATCHING_UP ->
+                    new Head(other + " is catching up", "By itself. Only what is missing moves.");
+            case LEVEL -> sites.atDr() ? readyForHome() : ready();
+        };
+    }
+
+    private Head readyForHome() {
+        return new Head(
+                sites.tookOver()
+                        ? "Local is back, and can take over again"
+                        : "Running from the DR site" + since(),
+                (sites.view().backupsAtRisk() == 0
+                                ? "Local has caught up."
+                                : "Not at both sites yet: "
+                                        + Words.count(sites.view().backupsAtRisk(), "backup")
+                                        + ".")
+                        + " Going home loses nothing.");
+    }
+
+    private Head ready() {
+        if (outlook.known().isEmpty()) {
+            return new Head("The DR site is in sync", "It acknowledges each change of the record.");
+        }
+        Optional<Check> bad = ahead.stream().filter(c -> c.tone().equals("bad")).findFirst();
+        if (bad.isPresent()) {
+            return new Head("Not ready to go on at the DR site", bad.get().text() + ".");
+        }
+        OutlookView known = outlook.known().orElseThrow();
+        if (!known.rehearsals().isEmpty()
+                && known.rehearsals().getFirst().verdict() == RehearsalView.Verdict.FAILED) {
+            return new Head(
+                    "DR is in sync, but the last rehearsal has failed",
+                    known.rehearsals().getFirst().finding());
+        }
+        return new Head(
+                "Ready to go on at the DR site"
+                        + (known.criticalWaiting().isEmpty()
+                                ? ""
+                                : ", but for "
+                                        + Words.count(
+                                                known.criticalWaiting().size(), "critical client")),
+                known.atRisk().isEmpty()
+                        ? "Both sites have the same record and backups. A loss of local would cost none of them."
+                        : "A loss of local now would cost "
+                                + Words.count(known.atRisk().size(), "job")
+                                + ", running or not at DR.");
+    }
+
+    private String since() {
+        StandingView.Change change = sites.view().change();
+        return change == null ? "" : " since " + Words.date(change.at());
+    }
+
+    /** Whether the active site is being changed, by this console or anybody else. */
+    public boolean isMoving() {
+        return move.filter(Errand.Run::running).isPresent() || sites.phase() == Phase.MOVING;
+    }
+
+    /** Whether something is under way that is worth a look each second. */
+    public boolean isBusy() {
+        return isMoving() || rehearsal.filter(Errand.Run::running).isPresent();
+    }
+
+    /** The answer to the move, as long as its epoch lasts. */
+    public Optional<SwitchoverView> moved() {
+        return move.map(Errand.Run::result)
+                .filter(done -> done.epoch().equals(sites.view().epoch()));
+    }
+
+    /** Why the move has not succeeded. */
+    public @Nullable ApiException moveError() {
+        return move.map(Errand.Run::error).orElse(null);
+    }
+
+    /** From DR to local: what is done, what is due, and what comes then. */
+    public List<Check> wayHome() {
+        Phase phase = sites.phase();
+        StandingView.Change change = sites.view().change();
+        boolean back = sites.linked();
+        boolean level = back && sites.inSync() && phase != Phase.RETURNING;
+        List<Check> way = new ArrayList<>();
+        way.add(
+                new Check(
+                        "good",
+                        "DR has taken over",
+                        "",
+                        change == null
+                                ? ""
+                                : Words.exact(change.at())
+                                        + (change.kind().equals("AUTOMATIC")
+                                                ? ", by itself"
+                                                : ", by " + change.who())));
+        way.add(
+                new Check(
+                        back ? "good" : "now",
+                        "Start the nodes of local",
+                        "",
+                        back
+                                ? ""
+                                : "Switch their machines on, as they are. They learn that DR is active, and give no orders: you need not keep them apart."));
+        way.add(
+                new Check(
+                        level ? "good" : back ? "now" : "wait",
+                        "Merge and catch up",
+                        report.known()
+                                .filter(r -> !level && r.bytesMissing() > 0)
+                                .map(r ->
+                                        Sizes.of(r.bytesMoved())
+                                                + " of "
+                                                + Sizes.of(r.bytesMissing()))
+                                .orElse(""),
+                        level ? "" : "By itself. Only what is missing moves."));
+        if (sites.view().needsSignature()) {
+            way.add(new Check("now", "Look at the changes of local, and sign", "", "", "#report"));
+        }
+        way.add(
+                new Check(
+                        "wait",
+                        "Switch over to local",
+                        "",
+                        "At a time you choose. Its button will be here."));
+        return way;
+    }
+
+    /** What stands in the way of a move, and is not said by the page itself. */
+    public static List<StatusView.Need> obstacles(List<StatusView.Need> needs) {
+        return needs.stream()
+                .filter(n ->
+                        List.of("stuck", "not-shipped", "storage-lost", "site-leaves")
+                                .contains(n.kind()))
+                .toList();
+    }
+
+    /** What has become of a job of the loss ledger: the tone and text of its badge. */
+    public static Check fate(LossLedgerView.Entry entry) {
+        return switch (Objects.requireNonNullElse(entry.resolution(), entry.state())) {
+            case "MERGED" -> new Check("good", "merged", "", "");
+            case "ABORTED", "OPEN" -> new Check("", "unfinished: run it again", "", "");
+            case "LOST" -> new Check("bad", "differs between the sites", "", "");
+            case "UNSEEN" -> new Check("warn", "on its way", "", "");
+            default -> new Check("warn", "only at the lost site", "", "");
+        };
+    }
+}

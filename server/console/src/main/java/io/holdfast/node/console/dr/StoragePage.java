@@ -1,0 +1,185 @@
+package io.holdfast.node.console.dr;
+
+import io.holdfast.node.api.EndingView;
+import io.holdfast.node.api.GcView;
+import io.holdfast.node.api.HistoryView;
+import io.holdfast.node.api.HoldView;
+import io.holdfast.node.api.ResourceView;
+import io.holdfast.node.api.Sizes;
+import io.holdfast.node.api.StatusView.Need;
+import io.holdfast.node.api.StatusView.Store;
+import io.holdfast.node.api.StoreForecast;
+import io.holdfast.web.page.Words;
+import java.util.ArrayList;
+import java.util.Comparator;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Locale;
+import java.util.Objects;
+import java.util.Optional;
+import java.util.Set;
+
+/**
+ * The page Storage and collection. Pure.
+ *
+ * @param stores each once, however many devices it serves
+ * @param needs those about stores are kept
+ */
+public record StoragePage(
+        List<Store> stores,
+        List<Need> needs,
+        Asked<List<ResourceView>> devices,
+        Asked<GcView> gc,
+        Asked<List<EndingView>> endings,
+        Asked<List<HoldView>> holds,
+        Asked<List<StoreForecast>> forecasts,
+        Asked<HistoryView> history) {
+    private static final int BIGGEST = 10;
+    private static final Set<String> KINDS =
+            Set.of(
+                    "storage-lost",
+                    "damage",
+                    "disk",
+                    "bucket",
+                    "device-elsewhere",
+                    "index",
+                    "not-shipped",
+                    "record-not-copied",
+                    "deletion-fails",
+                    "deletion-waits");
+
+    /** Picks. */
+    public StoragePage {
+        Set<String> seen = new HashSet<>();
+        stores = stores.stream().filter(s -> seen.add(s.endpoint())).toList();
+        needs =
+                needs.stream()
+                        .filter(n -> KINDS.contains(n.kind()) || n.subject().startsWith("storage"))
+                        .toList();
+    }
+
+    /** The state in a sentence. */
+    public Head head() {
+        if (stores.isEmpty()) {
+            return new Head("This node knows of no store", "A device says where backups go.");
+        }
+        List<String> silent = stores.stream().filter(s -> !s.reachable()).map(Store::site).toList();
+        if (!silent.isEmpty()) {
+            return new Head(
+                    "No answer from "
+                            + (silent.size() == 1 ? "the store" : silent.size() + " stores")
+                            + " at "
+                            + Checks.some(silent),
+                    "Start the node that serves it. If its disks are lost while its site is active, use the other site's store.");
+        }
+        Store tightest =
+                stores.stream().min(Comparator.comparingLong(Store::freeBytes)).orElseThrow();
+        String room =
+                Sizes.of(tightest.packBytes())
+                        + " stored, with room for "
+                        + Sizes.of(tightest.freeBytes())
+                        + " more";
+        if (!needs.isEmpty()) {
+            return new Head(
+                    has("damage") ? "A store is damaged" : "The stores need somebody",
+                    "At " + tightest.site() + ": " + room + ".");
+        }
+        return new Head(
+                room,
+                (stores.size() > 1 ? "That is the store with the least room. " : "")
+                        + "Each store reads itself through once a month; none has told of damage.");
+    }
+
+    /** Whether something of this kind needs somebody. */
+    public boolean has(String kind) {
+        return needs.stream().anyMatch(n -> n.kind().equals(kind));
+    }
+
+    /** When a store is full, or why nobody can say. */
+    public String outlook(Store store) {
+        return forecasts.known().stream()
+                .flatMap(List::stream)
+                .filter(f -> f.endpoint().equals(store.endpoint()))
+                .map(StoreForecast::sentence)
+                .findFirst()
+                .orElse("unknown");
+    }
+
+    /** The size of all backups, what they take on a site's disks, and the ratio of the two. */
+    public String savings(String site) {
+        List<Store> there = stores.stream().filter(store -> store.site().equals(site)).toList();
+        Optional<Long> backups = history.known().flatMap(StoragePage::backupBytes);
+        if (backups.isEmpty() || there.isEmpty() || !there.stream().allMatch(Store::reachable)) {
+            return "The size of all backups is not known at the moment.";
+        }
+        long onDisk = there.stream().mapToLong(Store::packBytes).sum();
+        return "Backups of "
+                + Sizes.of(backups.get())
+                + " take "
+                + Sizes.of(onDisk)
+                + " on disk at "
+                + site
+                + (backups.get() == 0 || onDisk == 0
+                        ? "."
+                        : String.format(
+                                Locale.ROOT,
+                                ": %.1f to 1, after deduplication and compression.",
+                                (double) backups.get() / onDisk));
+    }
+
+    /** Of all clients together; empty when that of any is unknown. */
+    public static Optional<Long> backupBytes(HistoryView history) {
+        return history.clients().stream().anyMatch(client -> client.backupBytes() == null)
+                ? Optional.empty()
+                : Optional.of(history.clients().stream().mapToLong(StoragePage::size).sum());
+    }
+
+    /** Of all backups of a client; 0 when unknown. */
+    public static long size(HistoryView.Client client) {
+        return Objects.requireNonNullElse(client.backupBytes(), 0L);
+    }
+
+    /** The clients whose backups are largest, the biggest first. */
+    public static List<HistoryView.Client> biggest(HistoryView history) {
+        return history.clients().stream()
+                .filter(client -> size(client) > 0)
+                .sorted(Comparator.comparingLong(StoragePage::size).reversed())
+                .limit(BIGGEST)
+                .toList();
+    }
+
+    /** How the collection stands: what it waits for, and a line for each store. */
+    public static List<Check> collection(GcView gc) {
+        List<Check> lines = new ArrayList<>();
+        gc.waits()
+                .forEach(
+                        why -> lines.add(new Check("wait", "Nothing is deleted for now", "", why)));
+        for (GcView.Store store : gc.stores()) {
+            String name = "Store " + store.endpoint() + " at " + store.site();
+            long marked = store.marks().stream().mapToLong(GcView.Mark::bytes).sum();
+            String figure = marked == 0 ? "" : Sizes.of(marked);
+            if (!store.reachable()) {
+                lines.add(new Check("bad", name + " does not answer", "", ""));
+            } else if (!store.freezes().isEmpty()) {
+                lines.add(
+                        new Check(
+                                "wait",
+                                name + " deletes nothing for now",
+                                figure,
+                                String.join("; ", store.freezes())));
+            } else if (marked > 0) {
+                lines.add(
+                        new Check(
+                                "wait",
+                                name + " has found what nobody needs",
+                                figure,
+                                "It goes when it has been found twice, "
+                                        + Words.span((double) store.graceSeconds())
+                                        + " apart."));
+            } else {
+                lines.add(new Check("good", name + " has nothing marked to go", "", ""));
+            }
+        }
+        return lines;
+    }
+}

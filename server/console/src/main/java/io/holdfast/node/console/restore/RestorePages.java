@@ -1,0 +1,193 @@
+package io.holdfast.node.console.restore;
+
+import io.holdfast.node.api.ApiException;
+import io.holdfast.node.api.JobView;
+import io.holdfast.node.api.PieceView;
+import io.holdfast.node.console.Visit;
+import io.holdfast.standard.FormatException;
+import io.holdfast.standard.Uuid7;
+import io.holdfast.web.http.Turns;
+import io.holdfast.web.model.JobStep;
+import io.holdfast.web.model.RestorePlan;
+import io.holdfast.web.model.Selection;
+import io.holdfast.web.page.Links;
+import io.holdfast.web.page.Pages;
+import io.micronaut.http.HttpResponse;
+import io.micronaut.http.annotation.Get;
+import io.micronaut.http.annotation.Post;
+import java.io.IOException;
+import java.security.SecureRandom;
+import java.time.Duration;
+import java.util.UUID;
+import org.jspecify.annotations.Nullable;
+
+/** The addresses of the Restore page. */
+@Pages
+class RestorePages {
+    /** A small job is over by then, so that its next page has the outcome, also without script. */
+    private static final Duration MOMENT = Duration.ofSeconds(2);
+
+    private static final Duration POLL = Duration.ofMillis(100);
+
+    private final Turns turns = new Turns(Duration.ofSeconds(30));
+    private final HeldGrants grants = new HeldGrants();
+    private final SecureRandom random = new SecureRandom();
+
+    @Get("/restore")
+    HttpResponse<?> choose(Visit visit) throws IOException {
+        try (var _ = turns.take(visit.name())) {
+            return findOrBrowse(visit);
+        }
+    }
+
+    private HttpResponse<?> findOrBrowse(Visit visit) throws IOException {
+        Browsing browsing = new Browsing(visit, OwnClients.of(visit), grants);
+        if (!visit.field("piece").isEmpty()) {
+            return visit.page("restore/browse", browsing.browse(piece(visit)));
+        }
+        if (visit.field("client").isBlank() || !visit.field("q").isBlank()) {
+            return visit.page("restore/find", browsing.find());
+        }
+        try {
+            return visit.page("restore/browse", browsing.browse(browsing.newest()));
+        } catch (ApiException e) {
+            return visit.page(
+                    "restore/find",
+                    new FindStep(browsing.clients(), "", visit.field("client"), null, e));
+        }
+    }
+
+    /** Lets another client's agent open a backup, with the passphrase. */
+    @Post("/restore/open")
+    HttpResponse<?> open(Visit visit) throws IOException {
+        try (var _ = turns.take(visit.name())) {
+            BrowseStep step =
+                    new Browsing(visit, OwnClients.of(visit), grants).browse(piece(visit));
+            return step.isClosed()
+                    ? visit.page("restore/browse", step)
+                    : visit.go(step.link(step.path()));
+        }
+    }
+
+    @Get("/restore/where")
+    HttpResponse<?> where(Visit visit) {
+        return visit.page(
+                "restore/where",
+                WhereStep.first(
+                        OwnClients.of(visit), selection(visit), visit.field("via"), visit.now()));
+    }
+
+    @Post("/restore/check")
+    HttpResponse<?> check(Visit visit) throws IOException, InterruptedException {
+        WhereStep form =
+                new WhereStep(
+                        OwnClients.of(visit),
+                        selection(visit),
+                        visit.field("place"),
+                        visit.field("target"),
+                        visit.field("client").strip(),
+                        null);
+        try {
+            return visit.go(begin(visit, form.plan(), true, null));
+        } catch (ApiException e) {
+            return visit.page("restore/where", form.with(e));
+        }
+    }
+
+    @Get("/restore/jobs/{id}")
+    HttpResponse<?> job(Visit visit, UUID id) {
+        var _ = OwnClients.of(visit);
+        JobStep step = step(visit, id, Uuid7.of(visit.now().toEpochMilli(), random), null);
+        return visit.page(step.isDryRun() ? "restore/review" : "restore/progress", step);
+    }
+
+    /** Does what a dry run has tried. */
+    @Post("/restore/jobs/{id}")
+    HttpResponse<?> start(Visit visit, UUID id) throws IOException, InterruptedException {
+        var _ = OwnClients.of(visit);
+        JobStep tried = step(visit, id, id(visit, "next"), null);
+        try {
+            return visit.go(
+                    Links.to(
+                            begin(
+                                    visit,
+                                    tried.agreed(
+                                            visit.field("confirm")
+                                                    .strip()
+                                                    .equals(visit.place().cluster())),
+                                    false,
+                                    tried.next()),
+                            "bytes",
+                            tried.counted().map(JobStep.Counted::bytes).orElse(null)));
+        } catch (ApiException e) {
+            return visit.page("restore/review", step(visit, id, tried.next(), e));
+        }
+    }
+
+    /** Starts a job, and answers its address. */
+    private String begin(Visit visit, RestorePlan plan, boolean dryRun, @Nullable UUID id)
+            throws IOException, InterruptedException {
+        JobView job =
+                visit.api()
+                        .startRestore(
+                                plan.request(
+                                        dryRun,
+                                        id,
+                                        grants.get(
+                                                visit, plan.selection().piece(), plan.client())));
+        long end = System.nanoTime() + MOMENT.toNanos();
+        try {
+            while (job.state() == JobView.State.OPEN && System.nanoTime() < end) {
+                Thread.sleep(POLL);
+                job = visit.api().job(job.id());
+            }
+        } catch (ApiException e) {
+            // It has begun, so this is no refusal of the form. Its own page says what is known of
+            // it.
+        }
+        return "/restore/jobs/" + job.id();
+    }
+
+    private JobStep step(Visit visit, UUID id, UUID next, @Nullable ApiException error) {
+        JobView job = visit.api().job(id);
+        UUID read = job.piece();
+        if (read == null || job.identifiers().isEmpty() || !job.kind().equals("restore")) {
+            throw new ApiException(
+                    ApiException.Kind.NOT_FOUND,
+                    "Job " + id + " is no restore of a client of yours.",
+                    "See it under Jobs.");
+        }
+        PieceView piece =
+                visit.recent("piece " + read, Duration.ofHours(1), api -> api.piece(read)).value();
+        boolean needsPassphrase =
+                !piece.client().equals(job.client()) && !grants.has(visit, piece, job.clientName());
+        return new JobStep(
+                job,
+                RestorePlan.of(job, piece),
+                next,
+                needsPassphrase,
+                number(visit, "bytes"),
+                error);
+    }
+
+    private static Selection selection(Visit visit) {
+        return new Selection(piece(visit), visit.field("folder"), visit.fields("name"));
+    }
+
+    private static PieceView piece(Visit visit) {
+        return visit.api().piece(id(visit, "piece"));
+    }
+
+    private static UUID id(Visit visit, String field) {
+        try {
+            return UUID.fromString(visit.field(field));
+        } catch (IllegalArgumentException e) {
+            throw new FormatException(field, visit.field(field), 0, "an id");
+        }
+    }
+
+    /** 0 where the field has none. */
+    static long number(Visit visit, String field) {
+        return visit.field(field).matches("\\d{1,18}") ? Long.parseLong(visit.field(field)) : 0;
+    }
+}

@@ -1,0 +1,176 @@
+package io.holdfast.node.console.setup;
+
+import io.holdfast.node.api.ApiException;
+import io.holdfast.node.api.ForecastView;
+import io.holdfast.node.api.Requests;
+import io.holdfast.node.api.ResourceView;
+import io.holdfast.node.cli.Invocation;
+import io.holdfast.node.console.actions.Form;
+import io.holdfast.node.resourcefile.Kind;
+import io.holdfast.standard.FormatException;
+import io.holdfast.standard.PolicyResource;
+import io.holdfast.standard.ResourceFields;
+import io.holdfast.standard.TimeSpan;
+import io.holdfast.web.page.Words;
+import java.time.LocalDate;
+import java.util.ArrayList;
+import java.util.Comparator;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.function.Function;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * A policy while somebody edits it, and what saving would do.
+ *
+ * @param was what it has now, by the keys of its form
+ * @param changes what was typed in the place of that
+ * @param map absent while it is no policy
+ * @param wrong why it cannot be saved; else empty
+ * @param expiring how many real points would expire, as the leader says; -1 when it has not
+ * @param says about those, and what else it costs
+ */
+public record PolicyDraft(
+        String name,
+        long clients,
+        Map<String, String> was,
+        Map<String, String> changes,
+        @Nullable RetentionMap map,
+        String wrong,
+        long expiring,
+        List<String> says) {
+    /** The fields that its form has. */
+    public static final List<String> KEYS = List.of("rpo", "green-at", "retention");
+
+    private static final int MOST_SAID = 5;
+
+    /** Pure, but for the forecast, which is asked only where something has changed. */
+    static PolicyDraft of(
+            ResourceView stored,
+            long clients,
+            Map<String, String> changes,
+            LocalDate today,
+            Function<Requests.Changes, ForecastView> leader) {
+        Map<String, String> was = Form.present(Kind.POLICY, stored);
+        ResourceView wanted = stored;
+        for (var field : Kind.POLICY.fields()) {
+            String value = changes.get(field.option().substring(2));
+            if (value != null) {
+                wanted =
+                        value.isEmpty()
+                                ? wanted.without(field.key())
+                                : wanted.with(field.key(), value);
+            }
+        }
+        PolicyResource before = PolicyResource.of(stored.toResource());
+        RetentionMap map = null;
+        Verdict verdict;
+        try {
+            PolicyResource after = PolicyResource.of(wanted.toResource());
+            map = RetentionMap.of(before.retention(), after.retention(), today);
+            verdict =
+                    after.equals(before)
+                            ? Verdict.SAME
+                            : Verdict.ask(
+                                    leader,
+                                    ResourceView.of(
+                                            ResourceFields.canonical(wanted.toResource()),
+                                            wanted.version()));
+        } catch (FormatException e) {
+            verdict = Verdict.refused("Expected " + e.expected() + ".");
+        }
+        return new PolicyDraft(
+                stored.name(),
+                clients,
+                was,
+                changes,
+                map,
+                verdict.wrong(),
+                verdict.expiring(),
+                verdict.says());
+    }
+
+    /** What saving would do. */
+    private record Verdict(String wrong, long expiring, List<String> says) {
+        static final Verdict SAME =
+                new Verdict("", 0, List.of("The same as now: nothing expires by saving this."));
+
+        static Verdict refused(String why) {
+            return new Verdict(why, 0, List.of());
+        }
+
+        static Verdict ask(Function<Requests.Changes, ForecastView> leader, ResourceView wanted) {
+            try {
+                return of(leader.apply(new Requests.Changes(List.of(wanted), List.of())));
+            } catch (ApiException e) {
+                return e.isForbidden()
+                        ? refused(String.valueOf(e.getMessage()))
+                        : new Verdict(
+                                "",
+                                -1,
+                                List.of(
+                                        "It is not known how many points would expire. "
+                                                + e.getMessage()));
+            }
+        }
+
+        private static Verdict of(ForecastView forecast) {
+            long expiring = forecast.ending().stream().mapToLong(ForecastView.Ending::pieces).sum();
+            List<String> says = new ArrayList<>();
+            says.add(
+                    expiring == 0
+                            ? "Of the points that there are, none expires within two weeks by saving this."
+                            : Words.count(expiring, "point")
+                                    + " of "
+                                    + Words.count(forecast.ending().size(), "client")
+                                    + " would expire within two weeks if you save this.");
+            forecast.weaker().stream().limit(MOST_SAID).forEach(says::add);
+            if (forecast.weaker().size() > MOST_SAID) {
+                says.add(
+                        "And "
+                                + Words.count(forecast.weaker().size() - MOST_SAID)
+                                + " more of that kind.");
+            }
+            return new Verdict(
+                    forecast.refused().stream()
+                            .map(ForecastView.Refusal::message)
+                            .collect(Collectors.joining(" ")),
+                    expiring,
+                    says);
+        }
+    }
+
+    /** What stands in a field. */
+    public String value(String key) {
+        return changes.getOrDefault(key, was.getOrDefault(key, ""));
+    }
+
+    /** The usual RPOs and its own, as they are typed, the shortest first. */
+    public List<String> rpos() {
+        return Stream.of("15m", "1h", "4h", "6h", "12h", "1d", was.getOrDefault("rpo", ""))
+                .filter(rpo -> !rpo.isEmpty())
+                .distinct()
+                .sorted(Comparator.comparing(TimeSpan::parse))
+                .toList();
+    }
+
+    /** What saving runs. */
+    public Invocation command() {
+        Map<String, String> values =
+                new HashMap<>(
+                        changes.isEmpty() ? Map.of("retention", value("retention")) : changes);
+        values.put("0", name);
+        return Invocation.of("policy set", values);
+    }
+
+    /** What the button says. */
+    public String button() {
+        if (expiring > 0) {
+            return "Save, and let " + Words.count(expiring, "point") + " expire…";
+        }
+        return clients == 0 ? "Save" : "Save for " + Words.count(clients, "client");
+    }
+}

@@ -1,0 +1,107 @@
+package io.holdfast.node.console.setup;
+
+import io.holdfast.node.api.ApiException;
+import io.holdfast.node.api.ClientView;
+import io.holdfast.node.api.ForecastView;
+import io.holdfast.node.api.Level;
+import io.holdfast.node.api.NodeApi;
+import io.holdfast.node.api.Requests;
+import io.holdfast.node.cli.Offer;
+import io.holdfast.node.console.Commands;
+import io.holdfast.node.console.Run;
+import io.holdfast.node.console.Visit;
+import io.holdfast.node.console.actions.Form;
+import io.holdfast.web.page.Links;
+import io.micronaut.http.HttpResponse;
+import java.time.Duration;
+import java.time.LocalDate;
+import java.time.ZoneOffset;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * All policies, and the one that is edited.
+ *
+ * @param draft absent where there is no policy
+ * @param error why saving was not begun
+ */
+public record PolicyPage(Policies all, @Nullable PolicyDraft draft, @Nullable ApiException error) {
+    static PolicyPage of(Visit visit) {
+        Policies all = Policies.of(type -> Form.resources(visit, type), backups(visit));
+        String named = visit.field("policy");
+        Optional<Policies.Policy> chosen =
+                all.policies().stream()
+                        .filter(p -> named.isEmpty() || p.name().equals(named))
+                        .findFirst();
+        if (chosen.isEmpty() && !named.isEmpty()) {
+            throw new ApiException(
+                    ApiException.Kind.NOT_FOUND,
+                    "There is no policy " + named + ".",
+                    "See Policies.");
+        }
+        Map<String, String> changes =
+                Form.changed(Offer.find("policy set").orElseThrow(), visit::field);
+        changes.keySet().retainAll(PolicyDraft.KEYS);
+        return new PolicyPage(
+                all,
+                chosen.flatMap(policy ->
+                                Form.resources(visit, "policy").stream()
+                                        .filter(r -> r.name().equals(policy.name()))
+                                        .findFirst()
+                                        .map(stored ->
+                                                PolicyDraft.of(
+                                                        stored,
+                                                        policy.clients(),
+                                                        changes,
+                                                        LocalDate.ofInstant(
+                                                                visit.now(), ZoneOffset.UTC),
+                                                        asked -> forecast(visit, asked))))
+                        .orElse(null),
+                null);
+    }
+
+    private static ForecastView forecast(Visit visit, Requests.Changes changes) {
+        Commands.require(visit, Offer.find("policy set").orElseThrow());
+        return visit.api().forecast(changes);
+    }
+
+    private static List<ClientView> backups(Visit visit) {
+        try {
+            return visit.recent("clients", Duration.ofSeconds(5), NodeApi::clients).value();
+        } catch (ApiException _) {
+            return List.of(); // each target is then shown as not known
+        }
+    }
+
+    /** Where points would expire, the command stops, and its own page asks for the cluster's name. */
+    static HttpResponse<?> save(Visit visit, Commands commands) {
+        boolean trying = !visit.field("try").isEmpty();
+        if (!trying) {
+            Commands.require(visit, Offer.find("policy set").orElseThrow());
+        }
+        PolicyPage page = of(visit);
+        PolicyDraft draft = page.draft();
+        if (trying || draft == null || !draft.wrong().isEmpty()) {
+            return visit.page("setup/policies", page);
+        }
+        String back = Links.to("/policies", "policy", draft.name());
+        if (draft.changes().isEmpty()) {
+            return visit.done(back, "It is so already");
+        }
+        try {
+            Run run = commands.run(visit, draft.command(), "", false);
+            if (run.await(Duration.ofSeconds(10)) != Run.State.DONE) {
+                return visit.go(run.address(back));
+            }
+            return visit.done(
+                    back,
+                    run.result().contains("\nSaved. " + Level.UNPROTECTED)
+                            ? "Saved, at the active site only"
+                            : "Saved");
+        } catch (ApiException e) {
+            return visit.page("setup/policies", new PolicyPage(page.all(), draft, e));
+        }
+    }
+}

@@ -1,0 +1,18 @@
+@import io.holdfast.node.console.*
+@import io.holdfast.web.page.Links
+@import io.holdfast.node.console.admin.*
+@param Visit visit
+@param java.util.List<io.holdfast.node.api.AlertApi.AlertTried> model
+@template.kit.page(visit = visit, title = "Alerts", content = @`
+<div class="head">
+  <div><a class="crumb" href="/alerts">Alerts</a><h1>${AlertsPage.verdict(model)}</h1><p>Each node sends one by ${visit.field("alert")}, for each may be the one that is left to tell. Look whether they have arrived.</p></div>
+  <div class="row">@template.kit.cli(Links.command("alert", "test", visit.field("alert")))</div>
+</div>
+<ul class="steps">
+  @for(var tried : model)
+    !{var tone = tried.problem() == null ? "good" : "bad";}
+    <li><span class="${tone}">@template.kit.tone(tone)</span><span>Node <b>${tried.node()}</b>: ${tried.problem() == null ? "sent" : "failed"}</span><small>${tried.problem()}</small></li>
+  @endfor
+</ul>
+<div class="row space2"><a class="btn" href="/alerts">Back to alerts</a></div>
+`)

@@ -1,0 +1,46 @@
+@import io.holdfast.node.console.*
+@import io.holdfast.web.model.Sites
+@import io.holdfast.node.console.dr.*
+@import io.holdfast.web.model.Sites.Phase
+@param Visit visit
+@param DrPage model
+!{var sites = model.sites(); var head = model.head();}
+@template.kit.page(visit = visit, title = "Disaster recovery", content = @`
+@template.dr.again(model.isBusy())
+<div class="head" id="head" data-live="${model.isBusy() ? "1" : sites.phase() == Phase.LEVEL || !sites.linked() ? "8" : "3"}">
+  <div><h1>${head.title()}</h1><p>${head.text()}</p></div>
+  <div class="row">@template.kit.cli("holdfast status")</div>
+</div>
+@template.dr.needs(visit, DrPage.obstacles(visit.status().needs()))
+@template.dr.sites(visit)
+<div id="moving" data-live role="status">
+  @if(visit.field("wrong").equals("epoch") && !model.isMoving() && model.moved().isEmpty())
+    <div class="notice warn">@template.kit.i("warn")<div><b>Nothing was done.</b> The active site has changed since that form was shown.</div></div>
+  @endif
+  @if(model.moved().isPresent())
+    <div class="notice warn">@template.kit.i("warn")<div><b>The backups have moved, the files of your clients have not.</b>
+      The name of a client now means its machine at ${Sites.name(sites.active())}. If people have worked on the other one, <a href="/restore">restore</a> its last backup onto this one before the next backup.
+      @if(!sites.here().equals(sites.active()))<p class="space">This console goes on working. That of the active site is at:</p>@template.dr.consoles(sites.active(), "/")@endif</div></div>
+  @endif
+  @if(model.isMoving() && !model.steps().isEmpty() || model.moved().isPresent())
+    <section class="block" aria-labelledby="steps"><header><h2 id="steps">The move, step by step</h2></header>@template.dr.checks(model.steps())</section>
+  @endif
+</div>
+<div id="report" data-live>@template.dr.report(visit, model)</div>
+<div class="cols wide">
+  <div id="loss" data-live>
+    @if(!sites.hasOneSite() && !model.isMoving())
+      @template.dr.loss(visit, model)
+      @if(!sites.atDr() || !sites.tookOver())
+        <section class="block" aria-labelledby="pre">
+          <header><h2 id="pre">If ${Sites.name(sites.active())} were lost now</h2>@template.kit.cli(sites.atDr() ? "holdfast failover --dry-run --site local" : "holdfast failover --dry-run")</header>
+          @template.dr.checks(model.ahead())
+          @if(sites.view().change() != null && model.ledger().value() == null)<p class="note space"><a href="/dr?show=loss">What the last takeover has lost, and what came back</a></p>@endif
+        </section>
+      @endif
+    @endif
+  </div>
+  <div id="move" data-live>@if(!sites.hasOneSite() && !model.isMoving())@template.dr.move(visit, model)@endif</div>
+</div>
+<div id="rehearsals" data-live>@if(!sites.hasOneSite())@template.dr.rehearsals(visit, model)@endif</div>
+`)

@@ -1,0 +1,30 @@
+@import io.holdfast.node.console.*
+@import io.holdfast.web.model.Sites
+@import io.holdfast.web.page.Words
+@import io.holdfast.node.console.dr.*
+@import io.holdfast.node.api.*
+@param Visit visit
+@param StandingView.Side side
+!{var sites = visit.sites();}
+<section class="site ${Sites.isSilent(side) ? "lost" : sites.is(side).equals("active") ? "active" : ""}" aria-label="Site ${Sites.name(side)}">
+  <h2>${side.site()} @template.kit.badge(sites.tone(side), sites.is(side))</h2>
+  <dl class="kv">
+    <dt>Nodes</dt>
+    <dd>@for(var node : side.nodes())<div>
+      @if(node.role() == null)${node.id()} does not answer
+      @elseif(node.id().equals(sites.view().node()))${node.id()}${node.leader() ? ", leader" : ""} <span class="tag">you are here</span>
+      @else<a href="${Sites.console(node.address(), visit.request().getPath())}">${node.id()}</a>${node.leader() ? ", leader" : ""}@endif
+    </div>@endfor</dd>
+    @if(!Sites.isSilent(side))
+      @for(var store : visit.status().stores())
+        @if(store.site().equals(side.site()))<dt>Storage</dt><dd>${store.endpoint()}, @if(store.reachable())${Sizes.of(store.packBytes())}@else<span class="bad">no answer</span>@endif</dd>@endif
+      @endfor
+      @for(var catalog : visit.status().catalogs())
+        @if(catalog.site().equals(side.site()))<dt>Catalog</dt><dd>${catalog.name()}, @if(catalog.reachable())${Words.count(catalog.pieces(), "backup")}@else<span class="bad">no answer</span>@endif</dd>@endif
+      @endfor
+    @elseif(side.equals(sites.passive()))
+      <dt>If it returns</dt><dd>it catches up, and gives no orders</dd>
+    @endif
+    @for(var contact : side.contacts())<dt>Call</dt><dd>${contact.name()}, <a href="${TakeoverPage.dial(contact)}">${contact.phone()}</a></dd>@endfor
+  </dl>
+</section>

@@ -1,0 +1,116 @@
+@import io.holdfast.node.api.*
+@import io.holdfast.node.console.*
+@import io.holdfast.web.page.Links
+@import io.holdfast.web.page.Words
+@import io.holdfast.node.console.dr.*
+@import io.holdfast.standard.Permission
+@param Visit visit
+@param StoragePage model
+!{boolean led = visit.sites().hasLeader(); boolean maintains = led && visit.rights().may(Permission.MAINTAIN); boolean keeps = led && visit.rights().may(Permission.HOLD);}
+!{boolean admin = led && visit.rights().may(Permission.ADMINISTER); boolean moves = led && visit.rights().may(Permission.MOVE) && !visit.sites().hasOneSite();}
+@template.kit.page(visit = visit, title = "Storage", content = @`
+@template.dr.top(visit, model.head(), "holdfast storage list", model.needs())
+<section class="block" id="stores" data-live aria-labelledby="stores-title">
+  <header><h2 id="stores-title">Stores</h2>
+    @if(maintains)<div class="row" id="verify">@template.kit.cli("holdfast verify --heal")<a class="btn ${model.has("damage") ? "primary" : ""}" href="/do/verify?heal=true&amp;back=/storage">@template.kit.i("check")Verify and mend …</a></div>@endif</header>
+  <table>
+    <thead><tr><th>Store</th><th class="num">On disk</th><th class="num">Free</th><th class="p2 barcell">Filled</th><th>Outlook</th></tr></thead>
+    <tbody>@for(var store : model.stores())
+      <tr><td><b>${store.site()}</b><small class="nowrap">${store.endpoint()}</small></td>
+        @if(store.reachable())
+          !{long percent = Math.round(100.0 * store.packBytes() / Math.max(1, store.packBytes() + store.freeBytes()));}
+          <td class="num">${Sizes.of(store.packBytes())}</td><td class="num">${Sizes.of(store.freeBytes())}</td>
+          <td class="p2"><meter max="100" low="80" high="90" optimum="0" value="${percent}" aria-label="${percent} % filled"></meter></td>
+          <td>${model.outlook(store)}</td>
+        @else
+          <td class="num">–</td><td class="num">–</td><td class="p2"></td>
+          <td>@template.kit.badge("bad", "no answer")
+            @if(moves && store.site().equals(visit.sites().active().site()) && !model.has("storage-lost"))<a href="/do/storage/failover?back=/storage">Use the other site's store …</a>@endif</td>
+        @endif</tr>
+    @endfor</tbody>
+  </table>
+  <p class="space">${model.savings(visit.sites().here().site())}</p>
+  @if(moves && model.has("storage-lost"))<p class="space"><a class="btn" href="/do/storage/failback?back=/storage">Bring the storage home …</a></p>@endif
+  @template.dr.unknown(model.devices())
+  @if(model.devices().value() != null)
+    <p class="note space">Devices:
+      @for(var device : model.devices().value())
+        @if(admin)<a href="${Links.to("/do/device/set", "0", device.name(), "back", "/storage")}">${device.name()}</a>@else${device.name()}@endif (${device.info().get("location")} at ${device.info().get("storage")}).
+      @endfor
+      @if(admin)<a href="/do/device/add?back=/storage">Add one …</a>@endif</p>
+  @endif
+</section>
+<div class="cols">
+  <section class="block" id="biggest" data-live aria-labelledby="biggest-title">
+    <header><h2 id="biggest-title">Who fills it</h2><a href="/clients">All clients</a></header>
+    @template.dr.unknown(model.history())
+    @if(model.history().value() != null)
+      !{var history = model.history().value(); var biggest = StoragePage.biggest(history); long all = StoragePage.backupBytes(history).orElse(-1L);}
+      @if(all < 0)<p class="warn">Not known at the moment: a catalog does not answer, or runs an older release.</p>
+      @elseif(biggest.isEmpty())<p>There is no backup yet.</p>
+      @else
+        <table>
+          <thead><tr><th>Client</th><th class="num">Newest backup</th><th class="num">All its backups</th><th class="p3">Of ${Sizes.of(all)}</th></tr></thead>
+          <tbody>@for(var client : biggest)
+            <tr><td><a href="${Links.client(client.name())}">${client.name()}</a></td><td class="num">${Sizes.of(client.sizeBytes())}</td><td class="num">${Sizes.of(StoragePage.size(client))}</td>
+              <td class="p3"><meter max="${all}" value="${StoragePage.size(client)}" aria-label="Share of all backups"></meter></td></tr>
+          @endfor</tbody>
+        </table>
+      @endif
+    @endif
+  </section>
+  <section class="block" id="collection" data-live aria-labelledby="gc-title">
+    <header><h2 id="gc-title">Collection</h2><span class="soft">deletes what no backup needs</span>@template.kit.cli("holdfast gc status")</header>
+    @template.dr.unknown(model.gc())
+    @if(model.gc().value() != null)
+      !{var gc = model.gc().value();}
+      @template.dr.checks(StoragePage.collection(gc))
+      <p class="note space">Expired, and not yet gone everywhere: ${Words.count(gc.expired(), "backup")}.
+        @if(gc.keptAtOneSite() > 0)Kept by one site alone: ${Words.count(gc.keptAtOneSite())}.@endif
+        @if(!gc.runs().isEmpty())<a href="/do/gc/status?back=/storage">Last run</a>: @template.kit.time(visit, gc.runs().getLast().began()).@endif</p>
+      <div class="row space"><a class="btn" href="/storage/why">Why each byte stays</a>@if(maintains)<a class="btn" href="/do/gc?back=/storage">Collect now …</a>@endif</div>
+    @endif
+  </section>
+</div>
+<section class="block" id="endings" data-live aria-labelledby="endings-title">
+  <header><h2 id="endings-title">About to end</h2><span class="soft">ended by a person or by retention, and not too late to take back</span>@template.kit.cli("holdfast undelete")</header>
+  @template.dr.unknown(model.endings())
+  @if(model.endings().value() != null)
+    !{var rows = Rows.of(visit, "endings", model.endings().value());}
+    @if(rows.all() == 0)<p>Nothing. What ends by age, the <a href="/policies">policies</a> say.</p>
+    @else
+      <table>
+        <thead><tr><th>What</th><th>Ends</th><th class="p2">Ended by</th>@if(keeps)<th><span class="sr">Action</span></th>@endif</tr></thead>
+        <tbody>@for(var ending : rows.shown())
+          <tr><td>${ending.what()}</td><td>@template.kit.time(visit, ending.due())</td><td class="p2">${ending.who()}<small>${ending.reason()}</small></td>
+            @if(keeps)<td class="num"><a class="btn" href="${Links.to("/do/undelete", "0", ending.id(), "back", "/storage")}">Keep it …</a></td>@endif</tr>
+        @endfor</tbody>
+      </table>
+      @template.dr.more(rows)
+      @if(keeps && rows.all() > 1)<p class="space"><a class="btn" href="/do/undelete?all=true&amp;back=/storage">Keep all ${Words.count(rows.all())} …</a></p>@endif
+    @endif
+  @endif
+</section>
+<section class="block" id="holds" data-live aria-labelledby="holds-title">
+  <header><h2 id="holds-title">Legal holds</h2><span class="soft">kept, whatever the policy says</span>@if(keeps)<a href="/do/hold/add?back=/storage">Put a hold …</a>@endif</header>
+  @template.dr.unknown(model.holds())
+  @if(model.holds().value() != null)
+    !{var rows = Rows.of(visit, "holds", model.holds().value());}
+    @if(rows.all() == 0)<p>None.</p>
+    @else
+      <table>
+        <thead><tr><th>What</th><th class="p2">Since</th><th>Put by</th><th><span class="sr">End</span></th></tr></thead>
+        <tbody>@for(var hold : rows.shown())
+          <tr><td>@if(hold.piece() != null)One backup<small>${hold.piece().toString()}</small>
+              @elseif(hold.clientName() != null)<a href="${Links.client(hold.clientName())}">${hold.clientName()}</a><small>all its backups</small>
+              @else A client that is gone<small>${String.valueOf(hold.client())}</small>@endif</td>
+            <td class="p2">@template.kit.time(visit, hold.since())</td><td>${hold.who()}<small>${hold.reason()}</small></td>
+            <td class="num">@if(hold.until() != null)ends @template.kit.time(visit, hold.until())
+              @elseif(keeps)<a class="btn" href="${Links.to("/do/hold/release", "0", hold.id(), "back", "/storage")}">Release …</a>@endif</td></tr>
+        @endfor</tbody>
+      </table>
+      @template.dr.more(rows)
+    @endif
+  @endif
+</section>
+`)

@@ -1,0 +1,104 @@
+@import io.holdfast.node.console.*
+@import io.holdfast.web.model.Sites
+@import io.holdfast.web.page.Words
+@import io.holdfast.node.console.dr.*
+@import io.holdfast.node.console.dr.TakeoverPage.State
+@import io.holdfast.standard.Permission
+@param Visit visit
+@param TakeoverPage model
+!{var sites = model.sites(); var state = model.state(); var here = Sites.name(sites.here()); var there = Sites.name(sites.there());}
+!{boolean open = state == State.LOST || state == State.NEEDS_FORCE || state == State.ANSWERS || state == State.REFUSED;}
+@template.kit.bare(visit = visit, title = model.title(), look = "war", content = @`
+<div class="tape" aria-hidden="true"></div>
+@template.dr.again(busy = state == State.RUNNING)
+<main id="main">
+  <div>
+    <p class="soft">Holdfast <b>${sites.view().name()}</b>, seen from node ${sites.view().node()} at ${here}</p>
+    <div id="title" class="space" role="status" data-live="${state == State.RUNNING ? "1" : open && state != State.ANSWERS ? "2" : "8"}">
+      <h1>${model.title()}</h1>
+      @if(model.done().isPresent())<p class="clock">Writable <b>${Checks.millis(model.done().get().writableMillis())}</b> after the command</p>
+      @elseif(state == State.DONE)<p class="clock">${Words.exact(sites.view().change().at())}, by ${sites.view().change().kind().equals("AUTOMATIC") ? "itself" : sites.view().change().who()}</p>@endif
+    </div>
+    <div id="sides" data-live>
+      @if(open)
+        <div class="sides space2">
+          @if(sites.linked())<div><b>${sites.there().site()}</b>${sites.is(sites.there())}</div>
+          @else<div class="lost"><b>${sites.there().site()}</b>silent for <span role="timer">${sites.silence(sites.there())}</span></div>@endif
+          <svg class="${sites.linked() ? "whole" : null}" viewBox="0 0 48 20" aria-hidden="true"><path d="${sites.linked() ? "M4 10h40" : "M4 10h10M34 10h10M18 4l12 12M30 4 18 16"}"/></svg>
+          <div><b>${sites.here().site()}</b>${sites.is(sites.here())}</div>
+        </div>
+      @endif
+    </div>
+  </div>
+
+  <div id="way" class="${open ? "wizardry" : "stack"}" data-live>
+  @if(open)
+    @template.kit.error(model.error())
+    @if(state == State.ANSWERS)
+      <div><p><b>${sites.hasLeader() ? "There is nothing to take over." : "It gives no orders at the moment: give it a minute."}</b> Below is what this page says when ${there} is lost.</p>
+        <p class="space"><a class="btn primary" href="/">To the overview</a></p></div>
+    @endif
+    <section aria-labelledby="w1">
+      @if(state == State.NEEDS_FORCE && sites.linked())
+        <h2 id="w1">${Sites.title(sites.there())} is alive</h2>
+        <p>Take over by force only if it must not go on. Its jobs are broken off. <a href="/dr">A planned move</a> loses nothing.</p>
+      @else
+        <h2 id="w1">Ask somebody who can see it</h2>
+        <p>Down, or only cut off from here? If it is alive, it may still make backups. <b>While you ask, nothing that was saved gets lost.</b></p>
+      @endif
+      @if(sites.view().automatic())<p class="space">This cluster takes over by itself when its witness has lost the active site, too.@if(!sites.linked()) So far that has not happened: the witness may still hear ${there}, or be gone as well.@endif</p>@endif
+      @for(var contact : sites.there().contacts())
+        <p class="space"><a class="btn" href="${TakeoverPage.dial(contact)}">Call ${contact.name()}, ${contact.phone()}</a></p>
+      @else
+        <p class="space soft">Nobody has written down whom to call.</p>
+      @endfor
+    </section>
+
+    <section aria-labelledby="w2">
+      <h2 id="w2">Know what taking over does</h2>
+      @template.dr.checks(model.ahead(), false)
+    </section>
+
+    <section aria-labelledby="w3">
+      <h2 id="w3">Take over</h2>
+      @if(state == State.REFUSED || state == State.NEEDS_FORCE && !sites.linked())
+        @for(var refusal : model.refusals())<div class="notice warn">@template.kit.i("warn")<div>${refusal}.</div></div>@endfor
+      @endif
+      @if(!visit.rights().may(Permission.MOVE))
+        <p>That takes a DR operator or an administrator. <a href="/account">You are signed in as ${visit.name()}.</a></p>
+      @elseif(state == State.ANSWERS)
+        <p>Not while ${there} answers. <a href="/takeover?force=1">It answers, but must not go on …</a></p>
+      @elseif(state == State.REFUSED)
+        @if(sites.here().nodes().size() > 1)<p>Another node of this site may be able to:</p>@template.dr.consoles(sites.here(), "/takeover")@endif
+      @else
+        <form class="confirm" method="post" action="/takeover">
+          @if(state == State.NEEDS_FORCE)<input type="hidden" name="force" value="1">@endif
+          @template.dr.confirm(visit, model.word(), "Take over at " + here + (state.equals(State.NEEDS_FORCE) ? " by force" : ""), model.command())
+        </form>
+      @endif
+    </section>
+    @if(state != State.ANSWERS)<p><a href="/takeover/later">Look at the other pages first</a></p>@endif
+  @elseif(state == State.NOTHING)
+    <div>
+      @if(sites.hasOneSite())<p>This cluster has one site.</p>
+      @else<p>This site is the active one. When it is lost, open the console at ${there}:</p>@template.dr.consoles(sites.there(), "/takeover")@endif
+      <p class="space2"><a class="btn primary" href="/dr">Disaster recovery</a></p>
+    </div>
+  @else
+    @template.dr.checks(model.steps())
+    @if(state == State.RUNNING)<p class="soft">It goes on if you close or reload this page.</p>
+    @else
+      <section aria-labelledby="w4">
+        <h2 id="w4">What now</h2>
+        <div class="row">
+          @if(visit.rights().maySomewhere(Permission.RESTORE))<a class="btn primary" href="/restore">@template.kit.i("restore")Restore something</a>@endif
+          <a class="btn" href="/dr?show=loss">See what may be lost${sites.atDr() ? ", and the way home" : ""}</a></div>
+        @if(sites.view().waiting() > 0)<div class="notice warn space">@template.kit.i("warn")<div>@if(sites.view().backedUp() == 0)<b>No client is backed up now.</b> @endif${Words.count(sites.view().waiting(), "client")} will not be backed up until the local site is back, unless you add a stand-in at DR.</div><a class="btn" href="/clients">See the clients</a></div>@endif
+        @if(sites.view().backedUp() > 0)<p class="space">The name of a client now means its machine at DR. Restore onto it first: the next backup is of that machine.</p>@endif
+        <p class="space soft">@if(sites.linked())${Sites.title(sites.there())} answers, and cannot do harm@else If ${there} comes back by itself, it cannot do harm@endif: it is fenced as soon as it hears of this.</p>
+      </section>
+    @endif
+  @endif
+  </div>
+</main>
+`)

@@ -1,0 +1,55 @@
+@import io.holdfast.node.api.*
+@import io.holdfast.node.console.*
+@import io.holdfast.web.page.Links
+@import io.holdfast.web.page.Words
+@import io.holdfast.node.console.restore.*
+@import io.holdfast.web.model.BackupChoices
+@import io.holdfast.web.model.Selection
+@param Visit visit
+@param BrowseStep model
+@template.kit.page(visit = visit, title = "Restore", content = @`
+  !{var piece = model.piece();}
+  @template.restore.head(visit, piece.clientName() + ", as it was on " + Words.date(piece.backupTime()), java.util.List.of("/restore"))
+  @template.kit.silent(model.silent())
+  @if(!BackupChoices.isWhole(piece))
+    <div class="notice warn gap">@template.kit.i("warn")<div><b>This backup is incomplete.</b> ${piece.lacks().isEmpty() ? "It has only " + String.join(", ", piece.sources()) : "It lacks much of " + String.join(", ", piece.lacks())}.</div></div>
+  @elseif(!model.backups().isEmpty() && !BackupChoices.isWhole(model.backups().getFirst()))
+    <div class="notice gap">@template.kit.i("info")<div>The newer backup of ${Words.date(model.backups().getFirst().backupTime())} is incomplete.</div></div>
+  @endif
+  @if(!piece.dumps().isEmpty())
+    <div class="notice gap">@template.kit.i("info")<div>This page restores a dump as files. Bring back what was dumped:@for(String dump : piece.dumps()) <a href="${Links.to("/do/restore", "0", piece.piece() + ":" + dump)}">${dump}</a>@endfor</div></div>
+  @endif
+  <div class="cols wide">
+    <section class="stack" aria-labelledby="path">
+      <header class="row apart"><h2 id="path" class="path">@for(String folder : model.above())<a href="${model.link(folder)}">${folder.equals(piece.root()) ? folder : Selection.name(folder)}</a>${folder.equals("/") ? " " : " / "}@endfor${model.above().isEmpty() ? model.path() : Selection.name(model.path())}</h2>
+        @if(model.error() == null && !model.isFile())<span class="soft">${model.range()}</span>@endif</header>
+      @if(model.isClosed())
+        @template.restore.closed(visit, model)
+      @elseif(model.error() != null)
+        @template.kit.error(model.error())
+        <p><a href="${model.link(piece.root())}">See what this backup has</a></p>
+      @else
+        <form action="/restore/where" class="stack">
+          @if(model.isFile())@template.restore.file(visit, model)@else@template.restore.folder(visit, model)@endif
+          <div class="row"><button class="btn primary">Continue</button><a class="btn quiet" href="/restore">Back</a></div>
+        </form>
+      @endif
+    </section>
+    <section class="stack" aria-labelledby="when"><h2 id="when">Another time</h2>
+      <form action="/restore" class="row bottom">@template.restore.carried(null, "path", model.path(), model.via())
+        <div class="field"><label for="backup">Backup</label><select id="backup" name="piece">
+          @for(var backup : model.backups())<option value="${backup.piece().toString()}" selected="${backup.piece().equals(piece.piece())}">${BackupChoices.label(backup)}</option>@endfor
+        </select></div><button class="btn">Show</button></form>
+      <form action="/restore" class="row bottom">@template.restore.carried(null, "path", model.path(), model.via())<input type="hidden" name="client" value="${piece.clientName()}">
+        <div class="field"><label for="day">Or the end of a day</label><input id="day" name="day" type="date" required></div><button class="btn">Show that day</button></form>
+      @if(!model.isFile() && !model.versions().isEmpty())
+        <div><h3 class="label">Versions of ${Selection.name(model.path())}</h3><ul class="steps">
+          @for(var version : model.versions())
+            <li>@template.kit.i(model.has(version) ? "check" : "clock")<a href="${Links.to("/restore", "piece", version.piece(), "path", model.path())}" aria-current="${model.has(version) ? "true" : null}">${Words.exact(version.last())}</a><span class="num">in ${Words.count(version.backups(), "backup")}</span></li>
+          @endfor
+        </ul></div>
+      @endif
+      @for(String lack : model.unknown())<p class="note">${lack}.</p>@endfor
+    </section>
+  </div>
+`)

@@ -1,0 +1,44 @@
+@import io.holdfast.node.api.*
+@import io.holdfast.node.console.*
+@import io.holdfast.web.page.Words
+@import io.holdfast.web.model.JobStep
+@param Visit visit
+@param JobStep model
+@template.kit.page(visit = visit, title = "Restore", content = @`
+  !{var chosen = model.plan().selection(); var job = model.job(); var counted = model.counted().orElse(null);}
+  @template.restore.head(visit, model.title(), java.util.List.of("/restore", chosen.browseLink(), chosen.whereLink()))
+  <form method="post" action="/restore/jobs/${job.id().toString()}" class="stack narrow">@template.kit.csrf(visit)
+    <input type="hidden" name="next" value="${model.next().toString()}">
+    @template.restore.plan(visit, model)
+    @if(model.isRunning())
+      <%-- When this part is gone, the page loads anew. --%>
+      <div class="stack" id="checking" data-live="1"><progress class="tall" aria-label="Checked"></progress>
+        <p class="soft">${job.progress().phase().startsWith(JobView.Progress.WAITS) ? "It " + job.progress().phase() : Words.count(job.progress().files(), "file") + " looked at"}. Nothing is written. <a href="${visit.address()}">Look again</a></p></div>
+    @else
+      @if(counted != null)
+        <ul class="steps">
+          <li><span class="good">@template.kit.i("check")</span>Its agent has opened the backup<span class="num">checked @template.kit.time(visit, job.ended())</span></li>
+          <li>@template.kit.i("info")${Words.count(counted.files(), "file")} to write<span class="num">${Sizes.of(counted.bytes())}</span></li>
+          @if(counted.free() >= counted.bytes())<li><span class="good">@template.kit.i("check")</span>There is room<span class="num">${Sizes.of(counted.free())} free</span></li>
+          @else<li><span class="warn">@template.kit.i("warn")</span>There may not be enough room<span class="num">${counted.free() < 0 ? "unknown" : Sizes.of(counted.free()) + " free"}</span></li>@endif
+          @if(counted.kept() > 0)<li>@template.kit.i("info")${Words.count(counted.kept(), "file")} left untouched</li>@endif
+          @if(model.replaces())<li><span class="warn">@template.kit.i("warn")</span>${Words.count(counted.replaced(), "file")} would be overwritten<span class="num">this cannot be taken back</span></li>
+          @else<li><span class="good">@template.kit.i("check")</span>Nothing is overwritten</li>@endif
+          @if(!counted.caution().isEmpty() && job.state() == JobView.State.COMPLETE)<li><span class="warn">@template.kit.i("warn")</span><span>Its agent says: ${counted.caution()}</span></li>@endif
+        </ul>
+      @endif
+      @template.restore.log(visit, model)
+      <%-- What can be restored is offered also where some paths cannot. --%>
+      !{boolean possible = job.state().succeeded() || counted != null && counted.files() > 0;}
+      @if(possible && model.needsPassphrase())@template.restore.passphrase()@endif
+      @if(possible && model.replaces())
+        <div class="confirm"><label for="confirm">Type the cluster's name, <b>${visit.place().cluster()}</b>, to overwrite</label>
+          <input id="confirm" name="confirm" data-expect="${visit.place().cluster()}" required autocomplete="off" autocapitalize="off" spellcheck="false"></div>
+      @endif
+      <div class="row">
+        @if(possible)<button class="btn ${model.replaces() ? "danger" : "primary"}" autofocus="${!model.replaces() && job.state().succeeded()}">@template.kit.i("restore")${model.button()}</button>@endif
+        <a class="btn quiet" href="${chosen.whereLink()}">Back</a></div>
+    @endif
+    @template.kit.cli(model.plan().command())
+  </form>
+`)

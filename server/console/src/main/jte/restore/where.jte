@@ -1,0 +1,30 @@
+@import io.holdfast.node.api.*
+@import io.holdfast.node.console.*
+@import io.holdfast.web.page.Words
+@import io.holdfast.node.console.restore.*
+@param Visit visit
+@param WhereStep model
+@template.kit.page(visit = visit, title = "Restore", content = @`
+  !{var chosen = model.selection(); var piece = chosen.piece();}
+  @template.restore.head(visit, "Where should it go?", java.util.List.of("/restore", chosen.browseLink()))
+  <form method="post" action="/restore/check" class="stack narrow where">@template.kit.csrf(visit)
+    @template.restore.carried(piece.piece(), "folder", chosen.folder(), "")
+    @for(String name : chosen.names())<input type="hidden" name="name" value="${name}">@endfor
+    <p class="sentence"><b>${chosen.what()}</b> of ${piece.clientName()}, from the backup of <b>${Words.date(piece.backupTime())}</b>.</p>
+    @template.kit.error(model.error())
+    <fieldset class="stack"><legend>Where to</legend>
+      @if(model.clients().canTakeBack(piece))
+        @template.restore.place(model, "beside", "Beside the original", "Into a folder on " + piece.clientName() + ". Nothing is overwritten.")
+        @template.restore.place(model, "replace", "In its old place", "Replaces what is there. The next page names it first.")
+        @template.restore.place(model, "missing", "Only what is missing", "In its old place; files that are there stay as they are.")
+      @endif
+      @template.restore.place(model, "other", "Another client", "Its agent may then read all of this backup. Owners and groups are matched by name.")
+    </fieldset>
+    <div class="field if-folder"><label for="target">Folder</label><input id="target" name="target" class="mono" value="${model.target()}" spellcheck="false" aria-describedby="new"><span class="note" id="new">Empty or new.</span></div>
+    <div class="stack if-other">
+      @template.restore.client("Client that receives it", "client", model.client(), model.clients().offeredFor(piece))
+      @template.restore.passphrase()
+    </div>
+    <div class="row"><button class="btn primary">Continue</button><a class="btn quiet" href="${chosen.browseLink()}">Back</a></div>
+  </form>
+`)

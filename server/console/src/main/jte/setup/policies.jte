@@ -1,0 +1,47 @@
+@import io.holdfast.node.console.*
+@import io.holdfast.web.page.Links
+@import io.holdfast.web.page.Words
+@import io.holdfast.node.console.setup.*
+@param Visit visit
+@param PolicyPage model
+!{var policies = Window.of(visit, "policies", model.all().policies());}
+!{var groups = Window.of(visit, "groups", model.all().groups());}
+!{var schedules = Window.of(visit, "schedules", model.all().schedules());}
+@template.kit.page(visit = visit, title = "Policies", content = @`
+<div id="policies" data-live>
+  <div class="head"><div><h1>${model.all().title()}</h1><p>When something is backed up, when the backup counts as good, and how long it stays.</p></div>
+    <div class="row">@template.kit.cli("holdfast policy list")@template.actions.link(visit = visit, words = "policy add", label = "New policy")</div></div>
+  @if(policies.all() > 0)
+    <table><thead><tr><th>Policy</th><th>Backs up</th><th class="p2">Good when it is</th><th class="p3">Keeps</th><th class="num p2">Clients</th><th>Is it met?</th></tr></thead><tbody>
+      @for(var policy : policies.rows())
+        <tr><td><a href="${Links.to("/policies", "policy", policy.name(), "policies", visit.field("policies"))}#edit">${policy.name()}</a></td><td>${policy.backsUp()}</td><td class="p2">${policy.goodAt()}</td><td class="p3">${policy.keeps()}</td><td class="num p2">${Words.count(policy.clients())}</td>
+          <td><span class="${policy.met().tone()}">@template.kit.tone(policy.met().tone()) ${policy.met().word()}</span><small class="p2">${policy.met().why()}</small></td></tr>
+      @endfor
+    </tbody></table>
+    @template.setup.more(policies)
+  @endif
+</div>
+@if(model.draft() != null)@template.setup.draft(visit, model.draft(), model.error())@endif
+<section class="block" id="groups" data-live aria-labelledby="groups-title"><header><h2 id="groups-title">Groups</h2><span class="soft">a client has its policy and schedule from its group</span><span>@template.actions.link(visit = visit, words = "group add", label = "New group")</span></header>
+  @if(groups.all() == 0)<p class="soft">There is no group to show. A client needs one.</p>@else
+    <table><thead><tr><th>Group</th><th>Policy</th><th class="p2">Schedule</th><th class="p3">Device</th><th class="num p2">Clients</th><th><span class="sr">Actions</span></th></tr></thead><tbody>
+      @for(var group : groups.rows())
+        <tr><td class="label">${group.is().name()}</td><td>${group.is().policy()}</td><td class="p2">${group.is().schedule()}</td><td class="p3">${group.is().device()}</td><td class="num p2">${Words.count(group.clients())}</td>
+          <td class="num">@if(group.clients() == 0)@template.actions.link(visit, "group remove", "Remove", group.is().name(), "btn quiet p2")@endif@template.actions.link(visit, "group set", "Change", group.is().name(), "btn quiet")</td></tr>
+      @endfor
+    </tbody></table>
+    @template.setup.more(groups)
+  @endif
+</section>
+<section class="block" id="schedules" data-live aria-labelledby="schedules-title"><header><h2 id="schedules-title">Schedules</h2><span>@template.actions.link(visit = visit, words = "schedule add", label = "New schedule")</span></header>
+  @if(schedules.all() == 0)<p class="soft">There is no schedule to show. A group needs one.</p>@else
+    <table><thead><tr><th>Schedule</th><th>Starts</th><th class="p2">Level</th><th class="num p2">Groups</th><th><span class="sr">Actions</span></th></tr></thead><tbody>
+      @for(var schedule : schedules.rows())
+        <tr><td class="label">${schedule.name()}</td><td>${schedule.when()}</td><td class="p2">${schedule.level()}</td><td class="num p2">${Words.count(schedule.groups())}</td>
+          <td class="num">@if(schedule.groups() == 0)@template.actions.link(visit, "schedule remove", "Remove", schedule.name(), "btn quiet p2")@endif@template.actions.link(visit, "schedule set", "Change", schedule.name(), "btn quiet")</td></tr>
+      @endfor
+    </tbody></table>
+    @template.setup.more(schedules)
+  @endif
+</section>
+`)

@@ -1,0 +1,169 @@
+package io.holdfast.node.console.restore;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import io.holdfast.agent.files.RestorePreview;
+import io.holdfast.node.api.EntryView;
+import io.holdfast.node.api.FoundView;
+import io.holdfast.node.api.IdentifierView;
+import io.holdfast.node.api.JobView;
+import io.holdfast.node.api.PieceView;
+import io.holdfast.node.api.Requests;
+import io.holdfast.node.jobs.JobPlanner;
+import io.holdfast.node.rest.FakeNodeApi;
+import io.holdfast.node.state.TestCluster;
+import io.holdfast.standard.CatalogRecord;
+import io.holdfast.standard.Job;
+import io.holdfast.standard.Overwrite;
+import io.holdfast.web.model.JobStep;
+import io.holdfast.web.model.RestorePlan;
+import io.holdfast.web.model.Selection;
+import java.util.Collections;
+import java.util.List;
+import java.util.Map;
+import org.junit.jupiter.api.Test;
+
+class RestoreStepsTest {
+    private static final PieceView HOME = FakeNodeApi.pieceWith(FakeNodeApi.PIECE, Map.of());
+    private static final OwnClients NONE = new OwnClients(List.of(), false);
+
+    private static RestorePlan plan(String place, String folder, String... names) {
+        return new WhereStep(
+                        NONE, new Selection(HOME, folder, List.of(names)), place, "/new", "", null)
+                .plan();
+    }
+
+    /** As a node plans the dry run, and as an agent words its outcome. */
+    private static JobStep tried(RestorePlan plan, long replaced, long free) {
+        Requests.Restore asked = plan.request(true, null, null);
+        CatalogRecord row =
+                new CatalogRecord(
+                        HOME.piece(),
+                        HOME.client(),
+                        "crit",
+                        "/home",
+                        "files/full",
+                        "ada",
+                        HOME.location().logical(),
+                        1,
+                        Long.MAX_VALUE,
+                        0,
+                        "main",
+                        Map.of());
+        Job planned =
+                JobPlanner.restore(
+                        row,
+                        TestCluster.create().lookup().client("crit"),
+                        asked.targetPath(),
+                        asked.from(),
+                        asked.include(),
+                        plan.overwrite(),
+                        true,
+                        false,
+                        null,
+                        FakeNodeApi.JOB);
+        IdentifierView output =
+                new IdentifierView(
+                        planned.pairs().getFirst().output().toString(), null, null, List.of());
+        String message =
+                new RestorePreview.Result(1200, replaced, 0, 500, 0, null, "").text()
+                        + ". "
+                        + free
+                        + " bytes are free there";
+        JobView job =
+                new JobView(
+                        FakeNodeApi.JOB,
+                        "restore",
+                        JobView.State.COMPLETE,
+                        null,
+                        HOME.client(),
+                        plan.client(),
+                        HOME.piece(),
+                        "1.local",
+                        FakeNodeApi.NOON,
+                        null,
+                        message,
+                        null,
+                        null,
+                        0,
+                        JobView.Progress.NONE,
+                        null,
+                        null,
+                        null,
+                        null,
+                        List.of(new JobView.Pair(output, output)),
+                        List.of());
+        return new JobStep(job, RestorePlan.of(job, HOME), FakeNodeApi.JOB, false, 0, null);
+    }
+
+    @Test
+    void whatIsStartedIsWhatWasTried() {
+        for (RestorePlan plan :
+                List.of(
+                        plan("beside", "/home"),
+                        plan("missing", "/home/ada"),
+                        plan("replace", "/home/a,b", " ", "<b>?:%41\\xff"))) {
+            assertThat(tried(plan, 1, 900).agreed(true)).isEqualTo(plan);
+        }
+    }
+
+    @Test
+    void nothingIsOverwrittenWithoutAWarningAndTheClustersName() {
+        JobStep harmful = tried(plan("replace", "/home"), 2, 900);
+        JobStep harmless = tried(plan("replace", "/home"), 0, 900);
+
+        assertThat(harmful.button()).isEqualTo("Restore 1,202 files, overwrite 2");
+        assertThatThrownBy(() -> harmful.agreed(false)).hasMessageContaining("overwrites");
+        assertThat(harmless.title()).isEqualTo("Ready to restore");
+        assertThat(harmless.agreed(false).overwrite()).isEqualTo(Overwrite.NEVER);
+        assertThat(tried(plan("beside", "/home"), 0, 499).title())
+                .isEqualTo("There may not be enough room");
+    }
+
+    @Test
+    void theOldPlaceIsReachedThroughAFolderWhoseNameIsNoText() {
+        assertThat(plan("replace", "/home/ada/caf\\xe9/x", "a").command())
+                .endsWith(
+                        "--target /home/ada --include '/home/ada/caf\\xe9/x/a' --overwrite always");
+        assertThatThrownBy(() -> plan("replace", "/homework"))
+                .hasMessageContaining("not in this backup");
+    }
+
+    @Test
+    void nothingIsNotSaidOfWhatWasNotSearched() {
+        FoundView silent =
+                new FoundView(
+                        List.of(),
+                        0,
+                        0,
+                        0,
+                        List.of(new FoundView.Gap("hr", FoundView.Cause.SILENT, "away")));
+
+        assertThat(new FindStep(NONE, "x", "", silent, null).title())
+                .isEqualTo("Nothing called x in what could be searched");
+    }
+
+    @Test
+    void aFolderComesInPagesAndIsNotTakenForItsOnlyFile() {
+        assertThat(listing("/home/a/a", 1, 0).isFile()).isTrue();
+        assertThat(listing("/home/a", 1, 0).isFile()).isFalse();
+        assertThat(listing("/home/a", 100, 0).nextLink()).endsWith("&skip=50");
+        assertThat(listing("/home/a", 100, 50).nextLink()).isEmpty();
+        assertThat(listing("/home/a", 100, 50).range()).isEqualTo("51 to 100 of 100 items");
+    }
+
+    private static BrowseStep listing(String path, int entries, int skip) {
+        return new BrowseStep(
+                NONE,
+                HOME,
+                path,
+                "",
+                Collections.nCopies(entries, new EntryView("a/a", "file", 0, 0, 0, 0, 0, null)),
+                skip,
+                List.of(),
+                List.of(),
+                null,
+                null);
+    }
+}

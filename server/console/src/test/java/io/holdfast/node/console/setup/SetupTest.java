@@ -1,0 +1,247 @@
+package io.holdfast.node.console.setup;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.holdfast.node.api.ApiException;
+import io.holdfast.node.api.ClientView;
+import io.holdfast.node.api.ForecastView;
+import io.holdfast.node.api.Moment;
+import io.holdfast.node.api.Requests;
+import io.holdfast.node.api.ResourceView;
+import io.holdfast.node.api.StatusView;
+import io.holdfast.node.console.Clients;
+import io.holdfast.node.init.RecordedKey;
+import io.holdfast.node.resourcefile.Kind;
+import io.holdfast.standard.Resource;
+import io.holdfast.standard.Retention;
+import io.holdfast.standard.ScheduleResource;
+import io.holdfast.standard.Site;
+import io.holdfast.transport.auth.CertificateAuthority;
+import java.security.SecureRandom;
+import java.time.Instant;
+import java.time.LocalDate;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.UUID;
+import java.util.function.Function;
+import java.util.stream.Stream;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
+
+/** What the pages that set a cluster up decide and say. */
+class SetupTest {
+    private static final LocalDate TODAY = LocalDate.of(2026, 12, 17);
+
+    private final List<ResourceView> record = new ArrayList<>();
+    private final ResourceView gold =
+            add(Kind.POLICY, "gold", Map.of("retention", "P30D, monthly 12", "rpo", "3h"));
+    private final ResourceView db1 =
+            add(
+                    Kind.CLIENT,
+                    "db1",
+                    Map.of(
+                            "address",
+                            "10.0.0.9:3456",
+                            "drAddress",
+                            "10.5.0.9:3456",
+                            "source",
+                            "/etc",
+                            "owner",
+                            "ada",
+                            "group",
+                            "all"));
+
+    SetupTest() {
+        add(Kind.SCHEDULE, "nightly", Map.of("cron", "30 1 * * *"));
+        add(Kind.GROUP, "all", Map.of("schedule", "nightly", "policy", "gold", "device", "disk"));
+        add(
+                Kind.DEVICE,
+                "disk",
+                Map.of("ip", "10.0.0.2", "storage", "10.0.0.1:6543", "location", "/b"));
+        add(Kind.REPLICATION, "10.0.0.1:6543", Map.of("remote", "10.5.0.1:3456"));
+    }
+
+    private ResourceView add(Kind kind, String name, Map<String, String> words) {
+        record.add(
+                ResourceView.of(
+                        kind.resource(
+                                new UUID(1, record.size()), name, words, "", Optional.empty()),
+                        1));
+        return record.getLast();
+    }
+
+    private List<ResourceView> ofType(String type) {
+        return record.stream().filter(r -> r.type().equals(type)).toList();
+    }
+
+    @Test
+    void theMapMarksWhatOnlyThePresentRuleKeeps() {
+        RetentionMap map =
+                RetentionMap.of(
+                        Retention.parse("P35D"), Retention.parse("P30D, monthly 12"), TODAY);
+        assertThat(map.sentence()).endsWith("keeps 40, the oldest of 31 January 2026.");
+        assertThat(map.days()).filteredOn(day -> day.look().equals("f-bad")).hasSize(5);
+    }
+
+    @Test
+    void theButtonCountsWhatTheLeaderWouldExpire() {
+        PolicyDraft draft =
+                PolicyDraft.of(
+                        gold,
+                        2,
+                        Map.of("retention", "last 3"),
+                        TODAY,
+                        asked -> {
+                            assertThat(asked.put().getFirst().info())
+                                    .containsEntry("retention", "last 3");
+                            return new ForecastView(
+                                    List.of(),
+                                    Stream.of("a", "b")
+                                            .map(c ->
+                                                    new ForecastView.Ending(
+                                                            c, 7, Moment.of(1), Moment.of(2)))
+                                            .toList(),
+                                    List.of(),
+                                    List.of(),
+                                    List.of(),
+                                    List.of(),
+                                    List.of());
+                        });
+        assertThat(draft.button()).isEqualTo("Save, and let 14 points expire…");
+        assertThat(draft.command().line())
+                .isEqualTo("holdfast policy set gold --retention 'last 3'");
+    }
+
+    @Test
+    void withoutALeaderNobodyIsToldThatNothingExpires() {
+        Function<Requests.Changes, ForecastView> silent =
+                _ -> {
+                    throw new ApiException(ApiException.Kind.UNAVAILABLE, "No leader.", "");
+                };
+        assertThat(PolicyDraft.of(gold, 1, Map.of("retention", "P1D"), TODAY, silent).says())
+                .containsExactly("It is not known how many points would expire. No leader.");
+        assertThat(PolicyDraft.of(gold, 1, Map.of(), TODAY, silent).expiring()).isZero();
+        assertThat(PolicyDraft.of(gold, 1, Map.of("retention", "P1"), TODAY, silent).wrong())
+                .startsWith("Expected clauses");
+    }
+
+    private Policies policies(boolean held) {
+        return Policies.of(
+                this::ofType,
+                List.of(
+                        new ClientView(
+                                db1.id(),
+                                "db1",
+                                Moment.of(1),
+                                null,
+                                null,
+                                new ClientView.Rpo("3h", 60, held, 720, null),
+                                null,
+                                null)));
+    }
+
+    @Test
+    void aPolicyIsMetOnlyWhereThatWasMeasured() {
+        assertThat(policies(true).policies())
+                .containsExactly(
+                        new Policies.Policy(
+                                "gold",
+                                "at least every 3 h",
+                                "at the active site",
+                                "30 days, monthly 12",
+                                1,
+                                new Policies.Verdict("good", "yes", "slowest: 12 min")));
+        assertThat(policies(false).title()).isEqualTo("Policy gold is not met");
+        assertThat(Policies.of(this::ofType, List.of()).policies().getFirst().met().word())
+                .isEqualTo("not known");
+    }
+
+    @ParameterizedTest
+    @CsvSource({
+        "30 1 * * *,every day at 01:30 UTC",
+        "0 4 * * 0,every Sunday at 04:00 UTC",
+        "0 */6 * * *,every 6 hours",
+        "0 */7 * * *,0 */7 * * * UTC",
+        "0 * * * 1,0 * * * 1 UTC"
+    })
+    void aScheduleIsPutIntoWordsOnlyWhereTheyAreTrue(String cron, String words) {
+        assertThat(
+                        Policies.when(
+                                ScheduleResource.of(
+                                        add(Kind.SCHEDULE, "s", Map.of("cron", cron))
+                                                .toResource())))
+                .isEqualTo(words);
+    }
+
+    @Test
+    void theTableKnowsWhoUsesARowAndWhatHasNone() {
+        ReplicationTable lacking = ReplicationTable.of(this::ofType, new Clients());
+        assertThat(lacking.title()).isEqualTo("Nothing at DR stands for 10.0.0.2");
+        assertThat(lacking.rows().getFirst().users()).containsExactly("device disk");
+        assertThat(lacking.attempt("").says()).startsWith("Refused").contains("10.0.0.2");
+
+        add(Kind.REPLICATION, "10.0.0.2", Map.of("remote", "10.5.0.1"));
+        add(Kind.REPLICATION, "10.0.0.3", Map.of("remote", "10.5.0.3"));
+        ReplicationTable whole = ReplicationTable.of(this::ofType, new Clients());
+        assertThat(whole.gaps()).isEmpty();
+        assertThat(whole.rows()).extracting(ReplicationTable.Row::clients).containsExactly(1, 1, 0);
+        assertThat(whole.attempt("").parts())
+                .containsExactly("", "10.5.0.1:3456", "?WRITE:IP:", "10.5.0.1", ",dedupe?/b");
+        assertThat(whole.attempt("").says()).isEqualTo("2 addresses replaced, by row 1 and row 2.");
+        assertThat(whole.attempt("?").says()).startsWith("This is not an identifier");
+    }
+
+    private static String next(
+            List<String> joined, int backedUp, List<Boolean> dr, String verdict) {
+        return FirstSteps.of(
+                        new FirstSteps.Facts(
+                                List.of("db1"),
+                                joined,
+                                backedUp,
+                                dr.stream()
+                                        .map(up ->
+                                                new StatusView.Member(
+                                                        "d1", "dr", "d1:8443", up, "STANDBY", false,
+                                                        null, 1, null, null))
+                                        .toList(),
+                                1,
+                                verdict))
+                .title();
+    }
+
+    @Test
+    void theTitleIsTheNextStep() {
+        List<String> joined = List.of("db1");
+        assertThat(next(List.of(), 0, List.of(), "")).isEqualTo("db1 waits for its agent");
+        assertThat(next(joined, 0, List.of(), "")).isEqualTo("Nothing is backed up yet");
+        assertThat(next(joined, 1, List.of(), "")).isEqualTo("Backups are at one site only");
+        assertThat(next(joined, 1, List.of(false), "")).isEqualTo("Node d1 at DR does not answer");
+        assertThat(next(joined, 1, List.of(true), "FAILED"))
+                .isEqualTo("The last rehearsal has failed");
+        assertThat(next(joined, 1, List.of(true), "PASSED")).isEqualTo("The first steps are done");
+    }
+
+    @Test
+    void aLineIsShownUntilItsAgentHasFinishedJoining() {
+        Resource keyed =
+                db1.toResource()
+                        .withOptional(
+                                RecordedKey.field(Site.LOCAL),
+                                new RecordedKey(
+                                                Instant.EPOCH,
+                                                CertificateAuthority.generateKeyPair(
+                                                                new SecureRandom())
+                                                        .getPublic())
+                                        .print());
+        NewClient.Line line = new NewClient.Line("client/db1/local", "echo", "");
+        assertThat(NewClient.agents(keyed, List.of(line.invitation()), List.of(line)).getFirst())
+                .isEqualTo(new NewClient.Agent("local", "10.0.0.9", false, line));
+        assertThat(NewClient.agents(keyed, List.of(), List.of(line)))
+                .containsExactly(
+                        new NewClient.Agent("local", "10.0.0.9", true, null),
+                        new NewClient.Agent("dr", "10.5.0.9", false, null));
+    }
+}

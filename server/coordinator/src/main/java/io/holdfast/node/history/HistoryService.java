@@ -1,0 +1,299 @@
+package io.holdfast.node.history;
+
+import io.holdfast.catalog.CatalogHistory;
+import io.holdfast.catalog.proto.v1.ClientPieces;
+import io.holdfast.catalog.proto.v1.HistorySum;
+import io.holdfast.catalog.proto.v1.StoreFill;
+import io.holdfast.node.api.ApiException;
+import io.holdfast.node.api.Caller;
+import io.holdfast.node.api.HistoryApi;
+import io.holdfast.node.api.HistoryView;
+import io.holdfast.node.api.StatusView;
+import io.holdfast.node.api.StoreForecast;
+import io.holdfast.node.jobs.Protector;
+import io.holdfast.node.state.Catalogs;
+import io.holdfast.node.state.Owners;
+import io.holdfast.node.state.Peers;
+import io.holdfast.node.state.RecordView;
+import io.holdfast.node.view.Needs.Fact;
+import io.holdfast.replication.state.ClusterState;
+import io.holdfast.replication.state.JobRecord;
+import io.holdfast.standard.Endpoint;
+import io.holdfast.standard.Permission;
+import io.holdfast.standard.Site;
+import io.holdfast.transport.wire.RemoteException;
+import java.time.Duration;
+import java.time.Instant;
+import java.time.InstantSource;
+import java.util.HashSet;
+import java.util.LinkedHashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+import java.util.UUID;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.function.Function;
+import java.util.function.Predicate;
+import java.util.function.Supplier;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
+
+/**
+ * Answers from this node's record and the nearest catalog database that answers. Of the last weeks, it reads only the
+ * days again that have changed. Thread-safe; blocks.
+ */
+public final class HistoryService implements HistoryApi {
+    /** How long a catalog is waited for, before the next one is asked. */
+    private static final Duration PATIENCE = Duration.ofSeconds(3);
+
+    private static final int REMEMBERED_DAYS = 31;
+
+    /** These take 16 MB; the days of more are read each time. */
+    private static final int REMEMBERED_CLIENTS = 3_000;
+
+    /** Of so many clients, nothing is worked out for the others. */
+    private static final int FEW = 200;
+
+    private final Site site;
+    private final Supplier<ClusterState> record;
+    private final Function<Endpoint, CatalogHistory> catalogs;
+    private final Supplier<List<StatusView.Store>> stores;
+    private final Supplier<Predicate<JobRecord>> proven;
+    private final Predicate<ClusterState> forgottenProven;
+    private final Function<RecordView, Stream<Fact>> heard;
+    private final Predicate<Site> isSilent;
+    private final InstantSource clock;
+    private final Map<Long, ReadDay> remembered = new ConcurrentHashMap<>();
+
+    private record ReadDay(long digest, List<HistorySum> sums) {}
+
+    /**
+     * @param site of this node
+     * @param stores asks the stores of both sites how full they are
+     * @param proven whether a job's piece may be shown at both sites, as of now
+     * @param forgottenProven the same of all jobs that a record has forgotten
+     * @param heard what this node knows of clients beside the record
+     * @param isSilent whether no node of another site answers
+     */
+    HistoryService(
+            Site site,
+            Supplier<ClusterState> record,
+            Function<Endpoint, CatalogHistory> catalogs,
+            Supplier<List<StatusView.Store>> stores,
+            Supplier<Predicate<JobRecord>> proven,
+            Predicate<ClusterState> forgottenProven,
+            Function<RecordView, Stream<Fact>> heard,
+            Predicate<Site> isSilent,
+            InstantSource clock) {
+        this.heard = heard;
+        this.isSilent = isSilent;
+        this.site = site;
+        this.record = record;
+        this.catalogs = catalogs;
+        this.stores = stores;
+        this.proven = proven;
+        this.forgottenProven = forgottenProven;
+        this.clock = clock;
+    }
+
+    /** Of a node at a site. */
+    public static HistoryService of(
+            Site site,
+            Supplier<ClusterState> record,
+            Peers peers,
+            Supplier<List<StatusView.Store>> stores,
+            Protector protector,
+            Function<RecordView, Stream<Fact>> heard,
+            Predicate<Site> isSilent,
+            InstantSource clock) {
+        return new HistoryService(
+                site,
+                record,
+                at -> peers.catalog(at, PATIENCE),
+                stores,
+                protector::shown,
+                protector::areForgottenShown,
+                heard,
+                isSilent,
+                clock);
+    }
+
+    @Override
+    public HistoryView history(Period period) {
+        if (period.days() < 1 || period.days() > Period.MOST_DAYS) {
+            throw new ApiException(
+                    ApiException.Kind.USAGE,
+                    "Not a period: " + period.days() + " days",
+                    "Ask for 1 to " + Period.MOST_DAYS);
+        }
+        RecordView seen = lookup();
+        Instant now = clock.instant();
+        List<RecordView.Client> clients =
+                (period.client() == null ? seen.clients() : List.of(seen.client(period.client())))
+                        .stream().filter(client -> isVisible(seen.state(), client.id())).toList();
+        RecordView lookup =
+                clients.size() <= FEW
+                        ? seen.only(clients.stream().map(RecordView.Client::id).toList())
+                        : seen;
+        Set<Endpoint> silent = new LinkedHashSet<>();
+        CompletableFuture<Optional<Tally>> summing =
+                CompletableFuture.supplyAsync(
+                        () ->
+                                first(
+                                        lookup,
+                                        silent,
+                                        database -> tally(database, clients, period.days(), now)),
+                        Thread::startVirtualThread);
+        Standings standings =
+                new Standings(
+                        lookup,
+                        proven.get(),
+                        forgottenProven.test(lookup.state()),
+                        pieces(lookup, few(clients)),
+                        heard.apply(lookup),
+                        now);
+        Optional<Tally> sums = summing.join();
+        Tally tally = sums.orElseGet(() -> new Tally(clients, 0, 0));
+        Optional<Site> silentSite =
+                Stream.of(Site.LOCAL, Site.DR)
+                        .filter(other -> other != site && isSilent.test(other))
+                        .findFirst();
+        return new HistoryView(
+                sums.isPresent()
+                        ? null
+                        : "No catalog answers: "
+                                + silent.stream()
+                                        .map(Endpoint::toString)
+                                        .collect(Collectors.joining(", ")),
+                clients.stream()
+                        .map(client -> standings.of(client, tally.of(client.id()), silentSite))
+                        .sorted(Standings.WORST_FIRST)
+                        .toList(),
+                tally.days());
+    }
+
+    @Override
+    public List<StoreForecast> storeForecasts() {
+        Instant now = clock.instant();
+        Optional<List<StoreFill>> fills =
+                first(lookup(), new HashSet<>(), database -> database.fills(Growth.firstDay(now)));
+        return stores.get().stream()
+                .map(store ->
+                        fills.map(all -> Growth.forecast(store, all, now))
+                                .orElseGet(() -> Growth.unknown(store, "no catalog answers")))
+                .toList();
+    }
+
+    /** Whether the caller may see a client. Sums cannot be narrowed afterwards, so they are made of these alone. */
+    public static boolean isVisible(ClusterState state, UUID client) {
+        return Caller.current()
+                .map(caller ->
+                        caller.rights().may(Permission.VIEW)
+                                || Owners.owns(state, caller, client)
+                                || state.resource(client)
+                                        .filter(r ->
+                                                caller.rights().may(Permission.VIEW, r.resource()))
+                                        .isPresent())
+                .orElse(true);
+    }
+
+    /** Refuses while this node has no record: that is not a cluster without clients. */
+    private RecordView lookup() {
+        RecordView lookup = Owners.seen(record.get());
+        var _ = lookup.mbr();
+        return lookup;
+    }
+
+    private Site nearest(RecordView lookup) {
+        return site == Site.WITNESS ? lookup.state().epoch().site() : site;
+    }
+
+    private interface Question<T> {
+        T ask(CatalogHistory database) throws RemoteException;
+    }
+
+    /** The first answer; whoever gives none is added to {@code silent}. */
+    private <T> Optional<T> first(RecordView lookup, Set<Endpoint> silent, Question<T> question) {
+        for (Endpoint at : Chronicle.databases(lookup, nearest(lookup))) {
+            try {
+                return Optional.of(question.ask(catalogs.apply(at)));
+            } catch (RemoteException e) {
+                silent.add(at);
+            }
+        }
+        return Optional.empty();
+    }
+
+    private Tally tally(
+            CatalogHistory database, List<RecordView.Client> clients, int days, Instant now)
+            throws RemoteException {
+        long micros = now.toEpochMilli() * 1000;
+        long today = CatalogHistory.day(micros);
+        Tally tally = new Tally(clients, today, days);
+        if (clients.isEmpty()) {
+            return tally;
+        }
+        if (clients.size() == 1 || (clients.size() <= FEW && days <= REMEMBERED_DAYS)) {
+            database.sums(few(clients), tally.firstDay()).forEach(tally::addDay);
+        } else {
+            for (var day : database.digests(tally.firstDay()).entrySet()) {
+                sums(database, day.getKey(), day.getValue()).forEach(tally::addDay);
+                remembered.keySet().removeIf(old -> old <= today - REMEMBERED_DAYS);
+            }
+        }
+        database.sumsSince(micros - CatalogHistory.DAY_MICROS, few(clients))
+                .forEach(tally::addLast24h);
+        return tally;
+    }
+
+    /** Their ids; none when they are many. */
+    private static List<String> few(List<RecordView.Client> clients) {
+        return clients.size() > FEW
+                ? List.of()
+                : clients.stream().map(client -> client.id().toString()).toList();
+    }
+
+    private List<HistorySum> sums(CatalogHistory database, long day, long digest)
+            throws RemoteException {
+        ReadDay known = remembered.get(day);
+        if (known == null || known.digest() != digest) {
+            known = new ReadDay(digest, database.sums(day));
+            if (known.sums().size() <= REMEMBERED_CLIENTS) {
+                remembered.put(day, known);
+            }
+        }
+        return known.sums();
+    }
+
+    /** Of all catalogs of the nearest site; empty when one is silent. */
+    private Optional<Map<String, ClientPieces>> pieces(RecordView lookup, List<String> only) {
+        List<Endpoint> all = Peers.at(lookup, lookup.catalogAddresses(), nearest(lookup));
+        if (all.isEmpty()) {
+            return Optional.empty();
+        }
+        return Optional.of(Catalogs.ask(all, at -> catalogs.apply(at).piecesByClient(only)))
+                .filter(asked -> asked.silent().isEmpty())
+                .map(asked ->
+                        asked.found().stream()
+                                .collect(
+                                        Collectors.toMap(
+                                                ClientPieces::getClient,
+                                                p -> p,
+                                                HistoryService::together)));
+    }
+
+    /** Of a client that has changed its catalog. */
+    private static ClientPieces together(ClientPieces one, ClientPieces other) {
+        ClientPieces.Builder both =
+                (one.getNewestMicros() > other.getNewestMicros() ? one : other)
+                        .toBuilder()
+                                .setPieces(one.getPieces() + other.getPieces())
+                                .clearTotalBytes();
+        if (one.hasTotalBytes() && other.hasTotalBytes()) {
+            both.setTotalBytes(one.getTotalBytes() + other.getTotalBytes());
+        }
+        return both.build();
+    }
+}

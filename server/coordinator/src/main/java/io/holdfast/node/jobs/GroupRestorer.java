@@ -1,0 +1,387 @@
+package io.holdfast.node.jobs;
+
+import io.holdfast.agent.proto.v1.SettingsPiece;
+import io.holdfast.common.Alarms;
+import io.holdfast.common.OneLine;
+import io.holdfast.node.api.ApiException;
+import io.holdfast.node.api.Audit;
+import io.holdfast.node.api.GroupRestoreApi.DeviceResult;
+import io.holdfast.node.api.GroupRestoreApi.GroupRestore;
+import io.holdfast.node.api.GroupRestoreApi.GroupState;
+import io.holdfast.node.api.GroupRestoreApi.ReferenceBackup;
+import io.holdfast.node.jobs.GroupJob.Device;
+import io.holdfast.node.state.ClusterLog;
+import io.holdfast.node.state.Peers;
+import io.holdfast.node.state.RecordView;
+import io.holdfast.replication.state.ClusterState;
+import io.holdfast.replication.state.Command;
+import io.holdfast.standard.Deed;
+import io.holdfast.standard.Resource;
+import io.holdfast.transport.wire.RemoteException;
+import java.time.Duration;
+import java.time.Instant;
+import java.time.InstantSource;
+import java.time.temporal.ChronoUnit;
+import java.util.ArrayDeque;
+import java.util.ArrayList;
+import java.util.BitSet;
+import java.util.Collections;
+import java.util.Deque;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Optional;
+import java.util.UUID;
+import java.util.concurrent.CompletionService;
+import java.util.concurrent.ExecutionException;
+import java.util.concurrent.ExecutorCompletionService;
+import java.util.concurrent.ExecutorService;
+import java.util.concurrent.Executors;
+import java.util.concurrent.Future;
+import java.util.concurrent.TimeUnit;
+import java.util.function.BooleanSupplier;
+import java.util.function.Supplier;
+import java.util.stream.Collectors;
+import java.util.stream.IntStream;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Runs the group restores of the record while this node leads the active site; each leadership has one, and one thread
+ * that calls {@link #run} again and again. A pass tries every open device of a job, {@value #AT_ONCE} at a time, and writes
+ * their results each second. The next pass follows after a pause that doubles, up to a minute.
+ *
+ * <p>What a lost leader had not written is simply done again: a device knows the order that it has obeyed. The time for
+ * trying again counts from when this leader took the job up, so a disaster uses none of it.
+ */
+public final class GroupRestorer implements Runnable {
+    /** Devices that are called at the same time. */
+    static final int AT_ONCE = 256;
+
+    /** Ended jobs that the record keeps, and as many dry runs. */
+    static final int KEPT = 10;
+
+    private static final Logger LOG = LoggerFactory.getLogger(GroupRestorer.class);
+    private static final Duration LONGEST_PAUSE = Duration.ofMinutes(1);
+    private static final long WRITE_NANOS = TimeUnit.SECONDS.toNanos(1);
+
+    private final Site site;
+    private final DeviceLine.Dial dial;
+    private final Alarms alarms;
+    private final Audit audit;
+    private final InstantSource clock;
+    private final Map<UUID, Pace> paces = new HashMap<>();
+
+    /** The site that this node leads. */
+    interface Site {
+        ClusterState state();
+
+        /** @throws ApiException when it is not written, or not known to be */
+        void write(Command command);
+
+        /** Whether devices may be commanded now. */
+        boolean commands();
+
+        /** The frames of a reference backup. */
+        SettingsPiece piece(UUID id) throws RemoteException;
+    }
+
+    /** When a job's next pass is, and its last. */
+    private record Pace(Instant next, Duration pause, Instant last) {}
+
+    GroupRestorer(
+            Site site, DeviceLine.Dial dial, Alarms alarms, Audit audit, InstantSource clock) {
+        this.site = site;
+        this.dial = dial;
+        this.alarms = alarms;
+        this.audit = audit;
+        this.clock = clock;
+    }
+
+    /** Makes one for each leadership of a running node. */
+    public static Supplier<Runnable> of(
+            ClusterLog log,
+            Peers peers,
+            BooleanSupplier commands,
+            Alarms alarms,
+            Audit audit,
+            InstantSource clock) {
+        Site site =
+                new Site() {
+                    @Override
+                    public ClusterState state() {
+                        return log.state();
+                    }
+
+                    @Override
+                    public void write(Command command) {
+                        log.submit(command);
+                    }
+
+                    @Override
+                    public boolean commands() {
+                        return commands.getAsBoolean();
+                    }
+
+                    @Override
+                    public SettingsPiece piece(UUID id) throws RemoteException {
+                        RecordView lookup = RecordView.in(log.state());
+                        return SettingsJobs.fetch(peers, lookup, peers.catalogRow(lookup, id));
+                    }
+                };
+        return () -> new GroupRestorer(site, DeviceLine.over(peers), alarms, audit, clock);
+    }
+
+    /** Does what is due, for the oldest job first. Blocks for as long as their passes take. */
+    @Override
+    public void run() {
+        try {
+            for (GroupJob job : GroupJob.all(site.state()).reversed()) {
+                if (!job.state().hasEnded() && mayWork()) {
+                    advance(now(job));
+                }
+            }
+        } catch (ApiException e) {
+            paces.clear(); // results may be lost, as with a leader
+            LOG.info("Group restores go on in the next round: {}", e.getMessage());
+        } catch (InterruptedException e) {
+            Thread.currentThread().interrupt();
+        }
+    }
+
+    /** A planned move waits for a quiet record, and the other site goes on. */
+    private boolean mayWork() {
+        return site.commands() && site.state().draining().isEmpty();
+    }
+
+    private GroupJob now(GroupJob job) {
+        return GroupJob.find(site.state(), job.id()).orElse(job);
+    }
+
+    private void advance(GroupJob job) throws InterruptedException {
+        boolean lapsed = micros() > job.terms().lapsesMicros();
+        Optional<String> revoked = job.revoked(site.state());
+        if (revoked.isPresent()) {
+            end(job, revoked.get() + " was revoked, and that has ended the job");
+        } else if (job.state() == GroupState.CANCELLING || lapsed) {
+            end(
+                    job,
+                    lapsed
+                            ? "The order has lapsed before its turn"
+                            : "The job was cancelled before its turn");
+        } else if (job.state() == GroupState.RUNNING) {
+            if (!paces.containsKey(job.id())) {
+                site.write(
+                        job.write(
+                                new GroupJob.Course(
+                                        GroupState.RUNNING, job.course().leaders() + 1, 0)));
+                Instant now = clock.instant();
+                paces.put(
+                        job.id(),
+                        new Pace(
+                                now,
+                                Duration.ofSeconds(1),
+                                now.plusSeconds(job.terms().retrySeconds())));
+                LOG.info(
+                        "Group restore {} of {} devices is taken up",
+                        job.id(),
+                        job.terms().devices());
+            }
+            passIfDue(now(job), Objects.requireNonNull(paces.get(job.id())));
+        }
+    }
+
+    private void passIfDue(GroupJob job, Pace pace) throws InterruptedException {
+        if (clock.instant().isBefore(pace.next())) {
+            return;
+        }
+        List<Device> devices = new ArrayList<>(job.devices(site.state()));
+        if (!pass(job, devices)) {
+            return;
+        }
+        Instant now = clock.instant();
+        if (devices.stream().noneMatch(device -> device.result().isOpen())
+                || !now.isBefore(pace.last())) {
+            end(now(job), "");
+            return;
+        }
+        Duration pause = Collections.min(List.of(pace.pause().multipliedBy(2), LONGEST_PAUSE));
+        paces.put(
+                job.id(),
+                new Pace(
+                        Collections.min(List.of(now.plus(pause), pace.last())),
+                        pause,
+                        pace.last()));
+    }
+
+    private record Visited(int place, Device device) {}
+
+    /** Tries each open device, unless the job is stopped meanwhile. @return whether it has tried all */
+    private boolean pass(GroupJob job, List<Device> devices) throws InterruptedException {
+        DeviceVisits visits =
+                new DeviceVisits(
+                        job,
+                        job.terms().references().stream().map(this::carry).toList(),
+                        dial,
+                        alarms);
+        Deque<Integer> due =
+                IntStream.range(0, devices.size())
+                        .filter(place -> devices.get(place).result().isOpen())
+                        .boxed()
+                        .collect(Collectors.toCollection(ArrayDeque::new));
+        int revocations = revocations();
+        if (job.revoked(site.state()).isPresent()) {
+            return false;
+        }
+        BitSet changed = new BitSet();
+        ExecutorService threads = Executors.newVirtualThreadPerTaskExecutor();
+        try {
+            CompletionService<Visited> done = new ExecutorCompletionService<>(threads);
+            long written = System.nanoTime();
+            int underWay = 0;
+            while (true) {
+                while (underWay < AT_ONCE
+                        && !due.isEmpty()
+                        && goesOn(job)
+                        && revocations() == revocations) {
+                    int place = due.removeFirst();
+                    Device device = devices.get(place);
+                    RecordView lookup = RecordView.in(site.state());
+                    var _ = done.submit(() -> new Visited(place, visits.visit(lookup, device)));
+                    underWay++;
+                }
+                if (underWay == 0) {
+                    write(job, devices, changed);
+                    return due.isEmpty();
+                }
+                Future<Visited> next = done.poll(WRITE_NANOS, TimeUnit.NANOSECONDS);
+                if (next != null) {
+                    underWay--;
+                    Visited visited = next.get();
+                    devices.set(visited.place(), visited.device());
+                    changed.set(visited.place() / GroupJob.PAGE);
+                }
+                if (System.nanoTime() - written >= WRITE_NANOS) {
+                    write(job, devices, changed);
+                    written = System.nanoTime();
+                }
+            }
+        } catch (ExecutionException e) {
+            throw new IllegalStateException(
+                    "A device of group restore " + job.id() + " cannot be tried", e.getCause());
+        } finally {
+            threads.shutdownNow();
+        }
+    }
+
+    /** How many the record has. A new one ends a pass, and the next round looks at whom it names. */
+    private int revocations() {
+        return site.state().resources(Resource.Type.REVOCATION).size();
+    }
+
+    /** Whether the job's resource is as it was: the only change that others make is to cancel it. */
+    private boolean goesOn(GroupJob job) {
+        return mayWork()
+                && job.state() == GroupState.RUNNING
+                && site.state()
+                        .resource(job.id())
+                        .filter(stored -> stored.version() == job.version())
+                        .isPresent();
+    }
+
+    private DeviceVisits.Carried carry(ReferenceBackup reference) {
+        try {
+            return new DeviceVisits.Carried(site.piece(reference.piece()), "");
+        } catch (RemoteException | ApiException e) {
+            return new DeviceVisits.Carried(
+                    null,
+                    "The backup of "
+                            + reference.client()
+                            + " cannot be read: "
+                            + AgentWords.line(e.getMessage()));
+        }
+    }
+
+    private void write(GroupJob job, List<Device> devices, BitSet pages) {
+        pages.stream().forEach(page -> site.write(job.writePage(page, devices)));
+        pages.clear();
+    }
+
+    /**
+     * Gives every device its last result, and takes the keys out of the record.
+     *
+     * @param untried what is said of a device whose turn never came
+     */
+    private void end(GroupJob job, String untried) {
+        if (!job.isWhole(site.state())) {
+            job.removal(site.state()).forEach(site::write);
+            return;
+        }
+        // A leader that has worked on it alone knows all that was sent.
+        boolean unsure =
+                !job.terms().dryRun()
+                        && job.course().leaders() > (paces.containsKey(job.id()) ? 1 : 0);
+        List<Device> before = job.devices(site.state());
+        List<Device> devices =
+                before.stream().map(device -> last(device, untried, unsure)).toList();
+        BitSet changed = new BitSet();
+        IntStream.range(0, devices.size())
+                .filter(place -> !devices.get(place).equals(before.get(place)))
+                .forEach(place -> changed.set(place / GroupJob.PAGE));
+        write(job, devices, changed);
+        GroupState state =
+                job.state() != GroupState.RUNNING
+                        ? GroupState.CANCELLED
+                        : devices.stream().allMatch(device -> device.result().isGood())
+                                ? GroupState.COMPLETE
+                                : GroupState.INCOMPLETE;
+        site.write(job.write(new GroupJob.Course(state, job.course().leaders(), micros())));
+        paces.remove(job.id());
+        tell(now(job).view(site.state(), false));
+        GroupJob.all(site.state()).stream()
+                .filter(old ->
+                        old.state().hasEnded() && old.terms().dryRun() == job.terms().dryRun())
+                .skip(KEPT)
+                .forEach(old -> old.removal(site.state()).forEach(site::write));
+    }
+
+    private static Device last(Device device, String untried, boolean unsure) {
+        String why = device.message().isEmpty() ? untried : device.message();
+        Device last =
+                !device.result().isOpen()
+                        ? device
+                        : unsure
+                                ? device.with(DeviceResult.UNKNOWN, why)
+                                : device.result() != DeviceResult.WAITING
+                                        ? device
+                                        : device.with(
+                                                device.tries() == 0
+                                                        ? DeviceResult.SKIPPED
+                                                        : DeviceResult.FAILED,
+                                                why);
+        return last.withoutPads();
+    }
+
+    private void tell(GroupRestore job) {
+        String detail =
+                (job.dryRun() ? "dry run " : "job ")
+                        + job.id()
+                        + " is "
+                        + job.state()
+                        + ": "
+                        + job.summary();
+        LOG.info("Group restore to {}: {}", OneLine.of(job.to()), detail);
+        audit.note(
+                new Deed(
+                        job.by(),
+                        "end group restore",
+                        job.to(),
+                        job.state() == GroupState.COMPLETE ? Deed.Result.DONE : Deed.Result.FAILED,
+                        detail));
+    }
+
+    private long micros() {
+        return ChronoUnit.MICROS.between(Instant.EPOCH, clock.instant());
+    }
+}

@@ -1,0 +1,644 @@
+package io.holdfast.node.jobs;
+
+import com.google.protobuf.InvalidProtocolBufferException;
+import io.holdfast.agent.proto.v1.BackupOrder;
+import io.holdfast.agent.proto.v1.Grant;
+import io.holdfast.agent.proto.v1.JobOrder;
+import io.holdfast.agent.proto.v1.OpenSessionRequest.Purpose;
+import io.holdfast.agent.proto.v1.PieceFields;
+import io.holdfast.agent.proto.v1.RequestContext;
+import io.holdfast.agent.proto.v1.RestoreOrder;
+import io.holdfast.agent.proto.v1.TicketBody;
+import io.holdfast.agent.proto.v1.Told;
+import io.holdfast.chunk.ChunkId;
+import io.holdfast.node.api.ApiException;
+import io.holdfast.node.state.Owners;
+import io.holdfast.node.state.Peers;
+import io.holdfast.node.state.RecordView;
+import io.holdfast.node.state.RecordView.Client;
+import io.holdfast.replication.state.ClusterState;
+import io.holdfast.replication.state.JobRecord;
+import io.holdfast.standard.BackupRules;
+import io.holdfast.standard.CatalogRecord;
+import io.holdfast.standard.Chunking;
+import io.holdfast.standard.ClientResource;
+import io.holdfast.standard.DeviceResource;
+import io.holdfast.standard.DomainKeyResource;
+import io.holdfast.standard.Endpoint;
+import io.holdfast.standard.Identifier;
+import io.holdfast.standard.Identifier.Param.KeyValue;
+import io.holdfast.standard.Identifier.Param.Positional;
+import io.holdfast.standard.Job;
+import io.holdfast.standard.Overwrite;
+import io.holdfast.standard.PolicyResource;
+import io.holdfast.standard.Retention;
+import io.holdfast.standard.Site;
+import io.holdfast.standard.Source;
+import io.holdfast.standard.Uuid7;
+import io.holdfast.transport.wire.Wire;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.Base64;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.UUID;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Jobs as identifiers, and orders from them. Pure. A job's identifiers say everything that its order
+ * needs (piece, include, overwrite stand in the params), so a new leader can send the same order
+ * again from what stands in Raft, and attach to the running job.
+ */
+public final class JobPlanner {
+
+    /** The param of a restore's output for each source that its piece should have and does not. */
+    private static final String WITHOUT = "without";
+
+    /** The param of a restore's output for the folder in the piece that stands for the target. */
+    private static final String FROM = "from";
+
+    /** The method that reads a snapshot. A method's name is the first param. */
+    private static final Positional SNAP = new Positional("snap");
+
+    private static final Positional DRY_RUN = new Positional("dry-run");
+    private static final Positional NUMERIC_OWNERS = new Positional("numeric-owners");
+    private static final Positional UNPRIVILEGED = new Positional("unprivileged");
+
+    /** What a backup may send when nothing is known of its client. */
+    private static final long MAX_JOB_BYTES = 16L << 40;
+
+    /** Pieces of a client that its next backup builds on: walking each costs its storage a little. */
+    private static final int KNOWN_PIECES = 32;
+
+    /** The param of an output that lets its agent read another client's piece. It is long, and for no reader. */
+    private static final String GRANT = "grant";
+
+    private JobPlanner() {}
+
+    /** What a job writes to, without the grant. */
+    public static Identifier shown(Identifier output) {
+        return new Identifier(
+                output.endpoint(),
+                output.method(),
+                output.params().stream()
+                        .filter(p -> !(p instanceof KeyValue kv && kv.key().equals(GRANT)))
+                        .toList(),
+                output.location());
+    }
+
+    /** @throws ApiException when it is none */
+    public static Grant grant(String text) {
+        try {
+            return Grant.parseFrom(Base64.getUrlDecoder().decode(text));
+        } catch (IllegalArgumentException | InvalidProtocolBufferException e) {
+            throw new ApiException(
+                    ApiException.Kind.USAGE,
+                    "The grant is malformed: " + e.getMessage(),
+                    "Let the command line make it: holdfast restore --help");
+        }
+    }
+
+    /**
+     * Checks what an order will need: both ends of each pair, and the client's dedup domain.
+     *
+     * @throws ApiException when an address does not resolve at the active site, or the key is gone
+     */
+    public static void requirePossible(RecordView lookup, RecordView.Client client, Job job) {
+        job.pairs()
+                .forEach(pair -> {
+                    lookup.physical(pair.input());
+                    lookup.physical(pair.output());
+                    NamedSources.ordered(lookup, pair.input());
+                });
+        var _ = lookup.key(client);
+    }
+
+    /** A backup of a client's own sources into a new piece. */
+    public static Job backup(RecordView lookup, Client client, UUID job, UUID piece) {
+        return backup(
+                lookup, client, client.view().sourcePath(), client.view().parts(), job, piece);
+    }
+
+    /** A backup of all of {@code source} into a new piece. */
+    public static Job backup(
+            RecordView lookup, Client client, String source, UUID job, UUID piece) {
+        return backup(lookup, client, source, List.of(), job, piece);
+    }
+
+    /** @param parts absolute paths in {@code source} and named sources, to which the backup keeps; none for all of it */
+    static Job backup(
+            RecordView lookup,
+            Client client,
+            String source,
+            List<String> parts,
+            UUID job,
+            UUID piece) {
+        List<Identifier.Param> read = new ArrayList<>();
+        if (client.view().rules().snapshot()) {
+            read.add(SNAP);
+        }
+        if (client.view().rules().oneFileSystem()) {
+            read.add(new Positional("one-file-system"));
+        }
+        parts.forEach(part -> read.add(new KeyValue(Source.PARAM, part)));
+        DeviceResource device = lookup.device(client);
+        Identifier input = Source.input(client.view().address(), source, read);
+        Identifier output =
+                new Identifier(
+                        device.storage(),
+                        "WRITE",
+                        List.of(
+                                new KeyValue("IP", device.ip()),
+                                new Positional("dedupe"),
+                                new KeyValue("catalog", lookup.catalog(client).name()),
+                                new KeyValue("piece", piece.toString())),
+                        device.folder() + "/" + client.id());
+        return new Job(job, Optional.empty(), List.of(new Job.Pair(input, output)));
+    }
+
+    /** The same backup, read from a snapshot. */
+    public static Job fromSnapshot(Job backup) {
+        Job.Pair pair = backup.pairs().getFirst();
+        Identifier live = pair.input();
+        if (Source.of(live).isPresent()) {
+            return backup; // its method says how it is read
+        }
+        List<Identifier.Param> read =
+                Stream.concat(Stream.of(SNAP), live.params().stream().filter(p -> !p.equals(SNAP)))
+                        .toList();
+        Identifier input = new Identifier(live.endpoint(), live.method(), read, live.location());
+        return new Job(backup.id(), Optional.empty(), List.of(new Job.Pair(input, pair.output())));
+    }
+
+    /** Whether a backup's input is read from a snapshot. */
+    static boolean readsSnapshot(Identifier input) {
+        return input.params().contains(SNAP);
+    }
+
+    /** The backup that has made a row, where the record does not have it. */
+    public static Job backupOf(CatalogRecord row, ClientResource client, UUID job) {
+        List<Identifier.Param> read =
+                row.optional()
+                        .getOrDefault(CatalogRecord.SOURCES, "")
+                        .lines()
+                        .<Identifier.Param>map(part -> new KeyValue(Source.PARAM, part))
+                        .toList();
+        return new Job(
+                job,
+                Optional.empty(),
+                List.of(
+                        new Job.Pair(
+                                Source.input(client.address(), row.dataPiece(), read),
+                                Identifier.parse(row.location()))));
+    }
+
+    /** The piece that a backup makes: from the job's id, so that a repeated order names the same one. */
+    public static UUID pieceFor(UUID job) {
+        return Uuid7.of(
+                Uuid7.epochMillis(job),
+                ~job.getMostSignificantBits(),
+                ~job.getLeastSignificantBits());
+    }
+
+    /**
+     * Paths as a piece has them, below its source. People also know them by their whole name on the client; the source
+     * itself is everything.
+     */
+    static List<String> inPiece(String source, List<String> include) {
+        String below = source.endsWith("/") ? source : source + "/";
+        return include.stream().anyMatch(path -> (path + "/").equals(below) || path.equals(below))
+                ? List.of()
+                : include.stream()
+                        .map(path -> path.startsWith(below) ? path.substring(below.length()) : path)
+                        .toList();
+    }
+
+    /** A restore of a catalogued piece onto a client. */
+    public static Job restore(
+            CatalogRecord row,
+            Client target,
+            String folder,
+            @Nullable String from,
+            List<String> include,
+            Overwrite overwrite,
+            boolean dryRun,
+            boolean numericOwners,
+            @Nullable String grant,
+            UUID job) {
+        Identifier location = Identifier.parse(row.location());
+        Identifier input = readOf(location, row.piece());
+        List<Identifier.Param> params = new ArrayList<>();
+        overwrite.param().ifPresent(params::add);
+        if (dryRun) {
+            params.add(DRY_RUN);
+        }
+        if (Source.isNamed(folder) && !Source.parse(folder).isTree()) {
+            NamedSources.requireRestorable(row, from, include, Source.parse(folder));
+        }
+        if (numericOwners) {
+            params.add(NUMERIC_OWNERS);
+        }
+        if (Owners.haveAsked(job, target.id()) && !folder.equals(row.root())) {
+            // A data owner's copy would bring back, for all users, programs that were mended since.
+            params.add(UNPRIVILEGED);
+        }
+        List<String> wanted = NamedSources.wanted(row, folder, from, inPiece(row.root(), include));
+        if (from != null && !from.isEmpty()) {
+            params.add(new KeyValue(FROM, from));
+        }
+        wanted.forEach(path -> params.add(new KeyValue("include", path)));
+        Shrinkage.lacking(row, wanted.isEmpty() && from != null ? List.of(from) : wanted)
+                .forEach(path -> params.add(new KeyValue(WITHOUT, path)));
+        if (grant != null) {
+            params.add(new KeyValue(GRANT, grant));
+        }
+        Identifier output = NamedSources.output(target.view().address(), folder, params);
+        return new Job(job, Optional.empty(), List.of(new Job.Pair(input, output)));
+    }
+
+    /** Whether a restore only says what it would do. */
+    public static boolean isDryRun(Job restore) {
+        return restore.pairs().getFirst().output().params().contains(DRY_RUN);
+    }
+
+    /** Whether a restore writes all of its piece: no chosen paths, and no dry run. */
+    public static boolean writesWholePiece(Job restore) {
+        Identifier output = restore.pairs().getFirst().output();
+        return output.param(FROM).isEmpty()
+                && includes(output).isEmpty()
+                && !output.params().contains(DRY_RUN);
+    }
+
+    /** Whether a restore keeps the numbers of users and groups. */
+    static boolean hasNumericOwners(Job restore) {
+        return restore.pairs().getFirst().output().params().contains(NUMERIC_OWNERS);
+    }
+
+    /** The identifier from which a piece is read. */
+    public static Identifier readOf(Identifier location, UUID piece) {
+        List<Identifier.Param> params = new ArrayList<>();
+        location.param("IP").ifPresent(ip -> params.add(new KeyValue("IP", ip)));
+        params.add(new Positional("dedupe"));
+        params.add(new KeyValue("piece", piece.toString()));
+        return new Identifier(location.endpoint(), "READ", params, location.location());
+    }
+
+    /** The backup that has made a piece, while the record has it. */
+    public static Optional<JobRecord> makerOf(ClusterState state, UUID piece) {
+        // Twice turned over, the bits are what they were.
+        return piece.version() == 7 && piece.variant() == 2
+                ? state.job(pieceFor(piece)).filter(job -> job.row().isPresent())
+                : Optional.empty();
+    }
+
+    /** The piece that a job writes or reads; empty when its identifiers name none. */
+    public static Optional<UUID> pieceOf(Job job) {
+        Job.Pair pair = job.pairs().getFirst();
+        return pair.output()
+                .param("piece")
+                .or(() -> pair.input().param("piece"))
+                .map(UUID::fromString);
+    }
+
+    /** The logical identifier under which a piece is catalogued. */
+    static Identifier location(Job job) {
+        return job.pairs().getFirst().output();
+    }
+
+    /**
+     * The catalog row of a backup, but for its size, root and counts, which the agent tells. It expires when
+     * the site that keeps longer lets it go.
+     */
+    public static CatalogRecord row(
+            RecordView lookup, JobRecord job, long sizeBytes, Map<String, String> more) {
+        Client client = clientOf(lookup, job);
+        PolicyResource policy = lookup.policy(client);
+        Job.Pair pair = job.job().pairs().getFirst();
+        long expiry =
+                Math.max(
+                        expiry(job, policy.retentionAt(Site.LOCAL)),
+                        expiry(job, policy.retentionAt(Site.DR)));
+        Map<String, String> optional = new java.util.TreeMap<>(more);
+        if (!policy.lock().isZero()) {
+            optional.put(PolicyResource.LOCK, Retention.of(policy.lock()).toString());
+        }
+        List<String> parts = parts(pair.input());
+        if (!parts.isEmpty()) {
+            optional.put(CatalogRecord.SOURCES, String.join("\n", parts));
+        }
+        if (!covers(pair.input(), client.view())) {
+            optional.put(JobRecord.PARTIAL, "true");
+        }
+        optional.put("job", job.id().toString());
+        optional.put("epoch", job.epoch().toString());
+        return new CatalogRecord(
+                pieceOf(job.job()).orElseThrow(),
+                client.id(),
+                client.view().name(),
+                Source.place(pair.input()),
+                NamedSources.type(pair.input(), job.level()),
+                client.view().owner(),
+                location(job.job()).toString(),
+                job.openedMicros(),
+                expiry,
+                sizeBytes,
+                // As it was ordered: the client may have moved to another catalog since.
+                pair.output().param("catalog").orElseGet(() -> lookup.catalog(client).name()),
+                optional);
+    }
+
+    private static long expiry(JobRecord job, Retention retention) {
+        return retention
+                .certainly()
+                .map(Duration::toMillis)
+                .map(ms -> job.openedMicros() + ms * 1000)
+                .orElse(Long.MAX_VALUE);
+    }
+
+    /** Where alone a piece is kept, as the end of a message about reading it; empty when both sites have it. */
+    public static String keptOnly(RecordView lookup, UUID piece) {
+        return lookup.keeper(piece)
+                .map(site ->
+                        ". Only site "
+                                + site.word()
+                                + " keeps this piece: its storage must be reachable")
+                .orElse("");
+    }
+
+    /** The order to the client's agent, with every address as it is dialled now. */
+    static JobOrder backupOrder(RecordView lookup, JobRecord job, RequestContext context) {
+        Job.Pair pair = job.job().pairs().getFirst();
+        Chunking chunking = lookup.mbr().chunking();
+        CatalogRecord row = row(lookup, job, 0, Map.of());
+        BackupRules rules = clientOf(lookup, job).view().rules();
+        return JobOrder.newBuilder()
+                .setContext(context)
+                .setJob(Wire.bytes(job.id()))
+                .setInput(lookup.physical(pair.input()).toString())
+                .setOutput(lookup.physical(pair.output()).toString())
+                .setBackup(
+                        BackupOrder.newBuilder()
+                                .setPiece(Wire.bytes(row.piece()))
+                                .setLevel(job.level())
+                                .setChunking(
+                                        io.holdfast.agent.proto.v1.Chunking.newBuilder()
+                                                .setMin(chunking.minBytes())
+                                                .setAverage(chunking.averageBytes())
+                                                .setMax(chunking.maxBytes())
+                                                .setNormalization(chunking.normalization()))
+                                .setFields(fields(row))
+                                .addAllExclude(
+                                        rules.exclude().stream()
+                                                .flatMap(p ->
+                                                        below(
+                                                                pair.input().location(),
+                                                                NamedSources.paths(pair.input()),
+                                                                p))
+                                                .toList())
+                                .setExcludeCaches(rules.excludeCaches())
+                                .setExcludeLarger(rules.excludeLarger().orElse(0L))
+                                .setRunBefore(rules.runBefore().orElse(""))
+                                .setRunAfter(rules.runAfter().orElse(""))
+                                .setRunSeconds((int) rules.runLimit().toSeconds())
+                                .setBytesPerSecond(rules.bandwidth().orElse(0L))
+                                .addAllNamed(NamedSources.ordered(lookup, pair.input()))
+                                .setBefore(NamedSources.before(lookup.state(), job))
+                                .addAllMounted(Shrinkage.mounted(lookup.state(), job)))
+                .build();
+    }
+
+    /** Whether a backup of this input is one of all sources that its client has now. */
+    public static boolean covers(Identifier input, ClientResource client) {
+        if (input.params().isEmpty() && client.sources().equals(List.of(input.location()))) {
+            return true; // the usual case, which a status asks of every client
+        }
+        List<String> parts = parts(input);
+        List<String> sources = parts.isEmpty() ? List.of(Source.place(input)) : parts;
+        return client.sources().stream()
+                .allMatch(wanted ->
+                        sources.stream().anyMatch(source -> ClientResource.isIn(wanted, source)));
+    }
+
+    /** The several sources of a backup's input; none where it is all of its location. */
+    static List<String> parts(Identifier input) {
+        return Source.several(input);
+    }
+
+    /** The sources that a restore's piece should have, and does not have whole. */
+    static List<String> without(JobRecord restore) {
+        return values(restore.job().pairs().getFirst().output(), WITHOUT);
+    }
+
+    private static List<String> values(Identifier identifier, String key) {
+        return identifier.params().stream()
+                .filter(p -> p instanceof KeyValue kv && kv.key().equals(key))
+                .map(Identifier.Param::value)
+                .toList();
+    }
+
+    /**
+     * A pattern as an agent reads it, which counts one that begins with a slash from the input's location on. People mean
+     * one from a source on, of which there may be several in the location, or the whole path on the client.
+     */
+    static Stream<String> below(String location, List<String> sources, String pattern) {
+        String again = pattern.startsWith("!") ? "!" : "";
+        String path = pattern.substring(again.length());
+        String root = location.equals("/") ? "" : location;
+        if (!path.startsWith("/")) {
+            return Stream.of(pattern);
+        }
+        if (!root.isEmpty() && path.startsWith(root + "/")) {
+            return Stream.of(again + path.substring(root.length()));
+        }
+        if (sources.isEmpty()) {
+            return Stream.of(pattern);
+        }
+        Stream<String> fromEach =
+                sources.stream()
+                        .map(source -> again + literal(source.substring(root.length())) + path);
+        return sources.stream().anyMatch(source -> path.startsWith(source + "/"))
+                ? Stream.of(pattern)
+                : fromEach;
+    }
+
+    /** A path as a pattern that fits nothing else. */
+    private static String literal(String path) {
+        return path.replaceAll("[\\\\*?\\[\\]{}]", "\\\\$0");
+    }
+
+    /** The order to the target's agent. It reads where the piece is kept. */
+    static JobOrder restoreOrder(
+            RecordView lookup,
+            JobRecord job,
+            CatalogRecord row,
+            ChunkId header,
+            RequestContext context) {
+        Job.Pair pair = job.job().pairs().getFirst();
+        RestoreOrder.Builder restore =
+                RestoreOrder.newBuilder()
+                        .setPiece(Wire.bytes(row.piece()))
+                        .setPieceHeader(Wire.bytes(header))
+                        .setTarget(pair.output().location())
+                        .setTold(told(row))
+                        .addAllInclude(includes(pair.output()))
+                        .setOverwrite(
+                                RestoreOrder.Overwrite.valueOf(Overwrite.of(pair.output()).name()))
+                        .setRevoked(
+                                lookup.state()
+                                        .revokedSince()
+                                        .test(row.client(), row.backupTimeMicros()))
+                        .setElsewhere(NamedSources.isFromElsewhere(row, job))
+                        .addAllOwnSource(NamedSources.ownAtTarget(lookup, row, job))
+                        .setDryRun(pair.output().params().contains(DRY_RUN));
+        restore.setTrusted(
+                pair.output().has("trusted")
+                        && (!restore.getRevoked() || pair.output().has(Source.THOUGH_REVOKED)));
+        pair.output().param(FROM).ifPresent(restore::setFrom);
+        pair.output().param(GRANT).ifPresent(grant -> restore.setGrant(grant(grant)));
+        return JobOrder.newBuilder()
+                .setContext(context)
+                .setJob(Wire.bytes(job.id()))
+                .setInput(lookup.physicalToRead(pair.input(), row.piece()).toString())
+                .setOutput(lookup.physical(shown(pair.output())).toString())
+                .setRestore(restore)
+                .build();
+    }
+
+    /** What a piece's backup has told of it: whoever restores it holds it to that. */
+    public static Told told(CatalogRecord row) {
+        return Told.newBuilder()
+                .setBytes(row.sizeBytes())
+                .setFiles(Long.parseLong(row.optional().getOrDefault("files", "0")))
+                .build();
+    }
+
+    /** The agent that does a job: the head of its client's identifier, as dialled now. */
+    public static Endpoint agentOf(RecordView lookup, JobRecord job) {
+        Job.Pair pair = job.job().pairs().getFirst();
+        Identifier own = job.kind().equals("backup") ? pair.input() : pair.output();
+        return lookup.physical(own).endpoint();
+    }
+
+    static List<String> includes(Identifier output) {
+        return values(output, "include");
+    }
+
+    static Client clientOf(RecordView lookup, JobRecord job) {
+        return lookup.client(job.client())
+                .orElseThrow(() ->
+                        new ApiException(
+                                ApiException.Kind.NOT_FOUND,
+                                "Client " + job.client() + " of job " + job.id() + " is gone",
+                                "Create the client again, or start another job"));
+    }
+
+    /** Refuses what an agent could not open: another client's piece without a grant. */
+    public static void requireReadable(CatalogRecord row, Client reader, @Nullable String grant) {
+        if (grant != null) {
+            var _ = grant(grant);
+        } else if (!row.client().equals(reader.id())) {
+            throw new ApiException(
+                    ApiException.Kind.REFUSED,
+                    "Piece "
+                            + row.piece()
+                            + " is client "
+                            + row.clientName()
+                            + "'s own: the agent of client "
+                            + reader.view().name()
+                            + " has no key for it",
+                    "Name the passphrase with --passphrase-file, or use client "
+                            + row.clientName());
+        }
+    }
+
+    /** The present dedup domain of a piece's client, for a ticket to read. Only the piece's header says which one it was sealed in. */
+    public static DomainKeyResource keyOf(RecordView lookup, CatalogRecord row) {
+        return lookup.client(row.client())
+                .map(lookup::key)
+                .orElseThrow(() ->
+                        new ApiException(
+                                ApiException.Kind.REFUSED,
+                                "Client "
+                                        + row.clientName()
+                                        + " of piece "
+                                        + row.piece()
+                                        + " is gone, and with it the name of its domain key",
+                                "Create the client again under the same id"));
+    }
+
+    /** What the agent of a backup may do with the storage: all but for whom it is signed ({@link Peers}). */
+    static TicketBody.Builder backupTicket(RecordView lookup, JobRecord job) {
+        Client client = clientOf(lookup, job);
+        CatalogRecord row = row(lookup, job, 0, Map.of());
+        List<JobRecord> before = known(lookup.state(), job).toList();
+        // Of one that failed, nobody but the agent has seen a number.
+        long newest =
+                before.stream()
+                        .filter(j -> j.state().isComplete())
+                        .findFirst()
+                        .map(j -> j.totals().sourceBytes())
+                        .orElse(0L);
+        return ticket(
+                        job.id(),
+                        client,
+                        lookup.key(client).domain(),
+                        Purpose.BACKUP,
+                        before.stream().map(j -> j.pieceHeader().orElseThrow()).toList())
+                .setMaxBytes(
+                        Quota.of(lookup, client, job.openedMicros())
+                                .map(quota -> quota.left(client.view().name()))
+                                .orElse(
+                                        MAX_JOB_BYTES
+                                                + 4 * newest)) // bounded numbers: see AgentWords
+                .setPiece(Wire.bytes(row.piece()))
+                .setFields(fields(row));
+    }
+
+    /** The jobs whose pieces a backup builds on, newest first. */
+    static Stream<JobRecord> known(ClusterState state, JobRecord backup) {
+        return state.jobsOf(backup.client()).stream()
+                .filter(j -> j.pieceHeader().isPresent() && j.expiredMicros() == 0)
+                .limit(KNOWN_PIECES);
+    }
+
+    /** What an agent may do with the storage that it reads one piece from. */
+    public static TicketBody.Builder readTicket(
+            UUID job, Client reader, UUID domain, ChunkId header) {
+        return ticket(job, reader, domain, Purpose.RESTORE, List.of(header));
+    }
+
+    /** The same where it reads names, and no content. */
+    public static TicketBody.Builder namesTicket(
+            Client reader, UUID domain, List<ChunkId> headers) {
+        return ticket(UUID.randomUUID(), reader, domain, Purpose.RESTORE, headers)
+                .setNamesOnly(true);
+    }
+
+    private static TicketBody.Builder ticket(
+            UUID job, Client client, UUID domain, Purpose purpose, List<ChunkId> pieces) {
+        return TicketBody.newBuilder()
+                .setJob(Wire.bytes(job))
+                .setClient(Wire.bytes(client.id()))
+                .setAgent(client.id().toString())
+                .setPurpose(purpose)
+                .setDomain(Wire.bytes(domain))
+                .setPieces(Wire.bytes(pieces));
+    }
+
+    private static PieceFields fields(CatalogRecord row) {
+        return PieceFields.newBuilder()
+                .setClient(Wire.bytes(row.client()))
+                .setClientName(row.clientName())
+                .setDataPiece(row.dataPiece())
+                .setType(row.type())
+                .setOwner(row.owner())
+                .setLocation(row.location())
+                .setBackupTimeMicros(row.backupTimeMicros())
+                .setExpiryMicros(row.expiryMicros())
+                .setOriginCatalog(row.originCatalog())
+                .putAllOptional(row.optional())
+                .build();
+    }
+}

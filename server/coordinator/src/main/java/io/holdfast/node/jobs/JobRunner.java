@@ -1,0 +1,679 @@
+package io.holdfast.node.jobs;
+
+import io.grpc.Context;
+import io.grpc.StatusRuntimeException;
+import io.holdfast.agent.proto.v1.CancelRequest;
+import io.holdfast.agent.proto.v1.DescribeRequest;
+import io.holdfast.agent.proto.v1.JobEvent;
+import io.holdfast.agent.proto.v1.JobOrder;
+import io.holdfast.agent.proto.v1.LogLine;
+import io.holdfast.agent.proto.v1.MediaAgentGrpc;
+import io.holdfast.agent.proto.v1.Outcome;
+import io.holdfast.agent.proto.v1.TicketBody;
+import io.holdfast.catalog.CatalogRow;
+import io.holdfast.common.Alarms;
+import io.holdfast.node.api.ApiException;
+import io.holdfast.node.api.JobView;
+import io.holdfast.node.state.ClusterLog;
+import io.holdfast.node.state.Peers;
+import io.holdfast.node.state.RecordView;
+import io.holdfast.replication.state.JobRecord;
+import io.holdfast.replication.state.JobState;
+import io.holdfast.standard.Endpoint;
+import io.holdfast.standard.Identifier;
+import io.holdfast.standard.Source;
+import io.holdfast.transport.wire.RemoteException;
+import io.holdfast.transport.wire.Wire;
+import java.time.Duration;
+import java.util.Iterator;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+import java.util.UUID;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.Semaphore;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.function.BooleanSupplier;
+import java.util.function.Consumer;
+import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Runs the open jobs of the cluster while this node leads the active site: orders them at the
+ * agents, follows them, and writes their outcome into the catalog and into Raft before the agent may
+ * forget it. An order is rebuilt from what stands in Raft, so a new leader attaches to jobs that are
+ * under way. One virtual thread for each job; at most {@value #MAX_RUNNING} are ordered at a time,
+ * and {@value #PART} of one client. A job whose agent does not stop when asked, or says nothing any more, is
+ * ended here without it ({@link Patience}): no agent holds up the cluster. A job takes its slot only when its agent
+ * answers: dead ones cost the others nothing, or ten seconds for each {@value #MAX_CALLED} whose machines are silent, too.
+ */
+public final class JobRunner implements AutoCloseable {
+    /** Jobs that are ordered at the same time; the others wait. */
+    static final int MAX_RUNNING = 16;
+
+    /** Of these, of one client. */
+    static final int PART = 4;
+
+    /** Jobs whose agents are being called, or have answered and wait for a slot: each takes a connection. */
+    private static final int MAX_CALLED = 512;
+
+    private static final Duration CALL = Duration.ofSeconds(10);
+
+    private static final Logger LOG = LoggerFactory.getLogger(JobRunner.class);
+    private static final Duration AGENT_LOST_AFTER = Duration.ofSeconds(60);
+
+    /** Enough for an agent that a script has started just before. */
+    private static final Duration NEW_AGENT_LOST_AFTER = Duration.ofSeconds(5);
+
+    private static final Duration RETRY_PAUSE = Duration.ofMillis(500);
+
+    private final ClusterLog log;
+    private final Peers peers;
+    private final JobJournal journal;
+    private final Alarms alarms;
+    private final JobEnds ends;
+    private final SettingsJobs settings;
+    private final Map<UUID, Follower> running = new ConcurrentHashMap<>();
+
+    /** Left to the next leader. */
+    private final Set<UUID> stuck = ConcurrentHashMap.newKeySet();
+
+    private final Semaphore slots = new Semaphore(MAX_RUNNING, true);
+    private final Semaphore lobby = new Semaphore(MAX_CALLED, true);
+
+    /** Each client's part of the slots: one whose agent never ends a job takes no more. */
+    private final Map<UUID, Semaphore> parts = new ConcurrentHashMap<>();
+
+    private volatile BooleanSupplier commands = () -> true;
+    private volatile Preparation preparation = (_, _) -> {};
+    private volatile boolean working;
+
+    /** How long an agent may answer with a higher epoch that no node tells of. */
+    private final Supplier<Duration> overtakenAfter;
+
+    /** What is done with a job's agent before it is given the order. */
+    public interface Preparation {
+        /**
+         * Does it; may be repeated. Ends early when the thread's gRPC {@link Context} is cancelled.
+         *
+         * @param log takes lines for the job's log
+         * @throws RemoteException when it is to be tried again
+         * @throws ApiException when the job cannot run
+         */
+        void prepare(JobRecord job, Consumer<LogLine> log)
+                throws RemoteException, InterruptedException;
+    }
+
+    /** Who follows one job. */
+    private static final class Follower {
+        final Patience patience = new Patience(System.nanoTime());
+
+        /** Taken by whoever ends the job: the agent's outcome, or this node without it. */
+        final AtomicBoolean ends = new AtomicBoolean();
+
+        /** From its agent's first answer until it leaves its slot. */
+        volatile boolean atWork;
+
+        /** See {@link JobRunner#failFast}. */
+        volatile boolean failsFast;
+
+        // These four are of its own thread.
+        boolean hasSlot;
+        boolean hasBegun;
+        boolean isPrepared;
+        long silentSince;
+
+        volatile @Nullable Thread thread;
+        volatile Context.@Nullable CancellableContext call;
+        final Context.CancellableContext preparing = Context.ROOT.withCancellation();
+
+        void interrupt() {
+            Thread current = thread;
+            if (current != null) {
+                current.interrupt();
+            }
+        }
+
+        void hangUp() {
+            Context.CancellableContext current = call;
+            if (current != null) {
+                current.cancel(null);
+            }
+        }
+    }
+
+    /** @param alarms told of agents that report what is not so */
+    public JobRunner(ClusterLog log, Peers peers, JobJournal journal, Alarms alarms) {
+        this(log, peers, journal, alarms, JobEnds.LOST_AFTER, () -> AGENT_LOST_AFTER);
+    }
+
+    JobRunner(
+            ClusterLog log,
+            Peers peers,
+            JobJournal journal,
+            Alarms alarms,
+            Duration lostAfter,
+            Supplier<Duration> overtakenAfter) {
+        this.overtakenAfter = overtakenAfter;
+        this.log = log;
+        this.peers = peers;
+        this.journal = journal;
+        this.alarms = alarms;
+        this.ends = new JobEnds(log, peers, journal, alarms, lostAfter);
+        this.settings = new SettingsJobs(peers, journal, alarms);
+    }
+
+    /** This node leads the active site from now on: takes over every open job. */
+    public void start() {
+        working = true;
+        stuck.clear();
+        log.state().openJobs().forEach(job -> follow(job.id()));
+    }
+
+    /** This node leads no more: lets go of the jobs without touching them. */
+    public void stop() {
+        working = false;
+        running.values().forEach(Follower::interrupt);
+    }
+
+    /** Follows an open job until its outcome is in Raft. Harmless when it is followed already. */
+    public void follow(UUID job) {
+        if (!working) {
+            return;
+        }
+        running.computeIfAbsent(
+                job,
+                id -> {
+                    Follower follower = new Follower();
+                    follower.thread =
+                            Thread.ofVirtual()
+                                    .name("job-" + id)
+                                    .start(() -> runGuarded(id, follower));
+                    return follower;
+                });
+    }
+
+    /** Fails a followed job within seconds if nothing listens at its agent's address: somebody waits, and that agent has never worked. */
+    public void failFast(UUID job) {
+        Follower follower = running.get(job);
+        if (follower != null) {
+            follower.failsFast = true;
+        }
+    }
+
+    /** Asks the agent of a running job to stop. */
+    public void cancel(JobRecord job) throws RemoteException {
+        stop(job, CancelRequest.Reason.ON_REQUEST);
+    }
+
+    /** Asks the agent of an open job to stop it, because another one will go on with it. */
+    public void checkpoint(JobRecord job) throws RemoteException {
+        stop(job, CancelRequest.Reason.CHECKPOINT);
+    }
+
+    private void stop(JobRecord job, CancelRequest.Reason reason) throws RemoteException {
+        Follower follower = running.get(job.id());
+        if (follower != null) {
+            follower.patience.asked(reason, System.nanoTime());
+            follower.preparing.cancel(null);
+        }
+        tellToStop(job, reason);
+    }
+
+    private void tellToStop(JobRecord job, CancelRequest.Reason reason) throws RemoteException {
+        Endpoint agent = JobPlanner.agentOf(RecordView.in(log.state()), job);
+        try {
+            peers.agent(agent, job.client(), Duration.ofSeconds(10))
+                    .cancel(
+                            CancelRequest.newBuilder()
+                                    .setContext(peers.context())
+                                    .setJob(Wire.bytes(job.id()))
+                                    .setReason(reason)
+                                    .build());
+        } catch (StatusRuntimeException e) {
+            throw AgentWords.refusal(e);
+        }
+    }
+
+    /** Ends the jobs whose agents have used up their time, or are revoked. Called again and again. */
+    void endOverdue() {
+        peers.cutRevoked(); // their jobs dial again, and refuse who answers
+
+        for (Map.Entry<UUID, Follower> entry : running.entrySet()) {
+            Follower follower = entry.getValue();
+            Optional<Patience.Verdict> verdict = follower.patience.verdict(System.nanoTime());
+            Optional<JobRecord> job =
+                    log.state().job(entry.getKey()).filter(j -> j.state() == JobState.OPEN);
+            if (verdict.isEmpty() || job.isEmpty() || !follower.ends.compareAndSet(false, true)) {
+                continue;
+            }
+            Thread.ofVirtual()
+                    .name("end-" + entry.getKey())
+                    .start(() -> endWithout(job.get(), verdict.get(), follower));
+        }
+    }
+
+    private void endWithout(JobRecord job, Patience.Verdict verdict, Follower follower) {
+        LOG.warn("Job {} of {}: {}", job.id(), ends.subject(job), verdict.why());
+        try {
+            String message =
+                    verdict.state() == JobState.CHECKPOINTED
+                            ? Checkpoints.message(job, log.state().draining())
+                            : "";
+            journal.error(job.id(), verdict.why());
+            ends.commitEnd(
+                    job,
+                    verdict.state(),
+                    message.isEmpty() ? verdict.why() : message + ". " + verdict.why());
+        } catch (InterruptedException e) {
+            Thread.currentThread().interrupt();
+        } finally {
+            follower.hangUp();
+        }
+    }
+
+    /** Whether a job has a slot, or waits for one: its agent has answered, and is not done. */
+    public boolean isAtWork(UUID job) {
+        Follower follower = running.get(job);
+        return follower != null && follower.atWork;
+    }
+
+    /** Whether no job is being followed. */
+    public boolean idle() {
+        return running.isEmpty();
+    }
+
+    /** Follows what is open and not followed: the opening of a job may be known only later. */
+    void followAll() {
+        log.state().openJobs().stream()
+                .map(JobRecord::id)
+                .filter(id -> !stuck.contains(id))
+                .forEach(this::follow);
+    }
+
+    private void runGuarded(UUID id, Follower follower) {
+        try {
+            Semaphore part =
+                    log.state()
+                            .job(id)
+                            .map(job ->
+                                    parts.computeIfAbsent(job.client(), c -> new Semaphore(PART)))
+                            .orElseGet(() -> new Semaphore(1));
+            part.acquire();
+            try {
+                run(id, follower);
+            } finally {
+                leaveSlot(follower);
+                part.release();
+            }
+        } catch (InterruptedException e) {
+            LOG.info("Job {} is left to the next leader", id);
+        } catch (RuntimeException e) {
+            LOG.error("Job {} cannot be brought to its end: {}", id, e.toString(), e);
+            giveUp(id, e);
+        } finally {
+            running.remove(id);
+        }
+    }
+
+    /** An open job that nobody can end would hold up every planned move. */
+    private void giveUp(UUID id, RuntimeException why) {
+        try {
+            Optional<JobRecord> job =
+                    log.state().job(id).filter(j -> j.state() == JobState.OPEN && working);
+            if (job.isPresent()) {
+                ends.refuse(
+                        job.get(),
+                        "The server could not bring it to its end: "
+                                + why
+                                + ". This is a bug in holdfast; the node's log says more");
+                return;
+            }
+        } catch (InterruptedException e) {
+            Thread.currentThread().interrupt();
+        } catch (RuntimeException e) {
+            LOG.error("Job {} stays open", id, e);
+        }
+        stuck.add(id);
+    }
+
+    /** What brings an agent the methods of a job; set before anything begins. */
+    public void preparesWith(Preparation methods) {
+        preparation = methods;
+    }
+
+    /** Agents are commanded only while this holds: a process that stood still may have lost it. */
+    public void commandsWhile(BooleanSupplier mayCommand) {
+        commands = mayCommand;
+    }
+
+    private void run(UUID id, Follower follower) throws InterruptedException {
+        follower.silentSince = System.nanoTime();
+        while (working) {
+            if (!commands.getAsBoolean()) {
+                Thread.sleep(RETRY_PAUSE);
+                continue;
+            }
+            Optional<JobRecord> record = log.state().job(id);
+            if (record.isEmpty() || record.get().state() != JobState.OPEN || follower.ends.get()) {
+                return;
+            }
+            try {
+                if (!follower.hasSlot) {
+                    takeSlot(record.get(), follower);
+                    continue; // it may have ended meanwhile
+                }
+                if (!follower.isPrepared) {
+                    long from = System.nanoTime();
+                    prepare(record.get(), follower);
+                    follower.silentSince += System.nanoTime() - from;
+                    follower.isPrepared = true;
+                    continue; // the same
+                }
+                Outcome outcome = order(record.get(), follower);
+                leaveSlot(follower); // a silent catalog holds up its own clients alone
+                if (follower.ends.compareAndSet(false, true)) {
+                    ends.end(record.get(), believed(record.get(), outcome, follower));
+                }
+                return;
+            } catch (ApiException e) {
+                ends.refuse(record.get(), e.getMessage() + ". " + e.next());
+                return;
+            } catch (RemoteException.Refused e) {
+                if (e.stale()) {
+                    log.refusedBy("catalog of job " + id, e);
+                    return;
+                }
+                ends.refuse(record.get(), RecordView.in(log.state()).readable("" + e.getMessage()));
+                return;
+            } catch (Overtaken e) {
+                // Which epoch it is, only nodes say, and they are asked all the time.
+                if (System.nanoTime() - follower.silentSince > overtakenAfter.get().toNanos()) {
+                    refuseOvertaken(record.get(), e);
+                    return;
+                }
+                Thread.sleep(RETRY_PAUSE);
+            } catch (Followed e) {
+                follower.hasBegun = true;
+                follower.silentSince = System.nanoTime();
+                Thread.sleep(RETRY_PAUSE);
+            } catch (RemoteException e) {
+                long silent = System.nanoTime() - follower.silentSince;
+                Optional<String> notConnected = AgentWords.connectFailure(e);
+                boolean unreached = !follower.hasBegun && notConnected.isPresent();
+                if (silent
+                        > (unreached && follower.failsFast
+                                        ? NEW_AGENT_LOST_AFTER
+                                        : AGENT_LOST_AFTER)
+                                .toNanos()) {
+                    ends.refuse(
+                            record.get(),
+                            "The agent did not answer for "
+                                    + TimeUnit.NANOSECONDS.toSeconds(silent)
+                                    + " s at "
+                                    + JobPlanner.agentOf(RecordView.in(log.state()), record.get())
+                                    + ": "
+                                    + RecordView.in(log.state())
+                                            .readable(notConnected.orElse("" + e.getMessage()))
+                                    + ". Start the agent, then run the job again");
+                    return;
+                }
+                if (follower.hasBegun) {
+                    Thread.sleep(RETRY_PAUSE); // it may be at work, so it keeps its slot
+                } else {
+                    if (unreached) {
+                        journal.waitsForAgent(id);
+                    }
+                    leaveSlot(follower);
+                    Thread.sleep(RETRY_PAUSE.plusNanos(silent / 10));
+                }
+            }
+        }
+    }
+
+    /** A job that is stopped meanwhile is still ordered, once its agent knows that it is over: a leader before may have begun it. */
+    private void prepare(JobRecord job, Follower follower)
+            throws RemoteException, InterruptedException {
+        Context before = follower.preparing.attach();
+        try {
+            preparation.prepare(job, line -> journal.line(job.id(), line));
+            DomainMoveDelivery.before(job, RecordView.in(log.state()), peers);
+        } catch (ApiException | RemoteException e) {
+            if (!follower.patience.wasAsked()) {
+                throw e;
+            }
+        } finally {
+            follower.preparing.detach(before);
+        }
+        Optional<CancelRequest.Reason> stopped = follower.patience.reason();
+        if (stopped.isPresent()) {
+            try {
+                tellToStop(job, stopped.get());
+            } catch (RemoteException.Refused e) {
+                if (e.stale()) {
+                    throw new Overtaken(e);
+                }
+                throw e;
+            }
+        }
+    }
+
+    /** Waits for a slot, if the agent is there. The time in a queue is not its silence. */
+    private void takeSlot(JobRecord job, Follower follower)
+            throws RemoteException, InterruptedException {
+        queue(lobby, follower);
+        try {
+            requireAnswer(job);
+            follower.atWork = true;
+            queue(slots, follower);
+            follower.hasSlot = true;
+        } finally {
+            lobby.release();
+        }
+    }
+
+    private static void queue(Semaphore places, Follower follower) throws InterruptedException {
+        long from = System.nanoTime();
+        places.acquire();
+        follower.silentSince += System.nanoTime() - from;
+    }
+
+    /** A refusal is an answer: the order will meet it, too. */
+    private void requireAnswer(JobRecord job) throws RemoteException {
+        Endpoint agent = JobPlanner.agentOf(RecordView.in(log.state()), job);
+        try {
+            var _ =
+                    peers.agent(agent, job.client(), CALL)
+                            .describe(
+                                    DescribeRequest.newBuilder()
+                                            .setContext(peers.context())
+                                            .build());
+        } catch (StatusRuntimeException e) {
+            RemoteException remote = AgentWords.refusal(e);
+            if (!(remote instanceof RemoteException.Refused)) {
+                throw remote;
+            }
+        }
+    }
+
+    private void leaveSlot(Follower follower) {
+        follower.atWork = false;
+        if (follower.hasSlot) {
+            follower.hasSlot = false;
+            slots.release();
+        }
+    }
+
+    /** The stream broke after the agent had said something: attach again, the silence starts anew. */
+    private static final class Followed extends RuntimeException {
+        Followed(Throwable cause) {
+            super(cause);
+        }
+    }
+
+    /** The agent says that it has obeyed a higher epoch. */
+    private static final class Overtaken extends RuntimeException {
+        Overtaken(RemoteException.Refused cause) {
+            super(cause.getMessage(), cause);
+        }
+    }
+
+    private void refuseOvertaken(JobRecord job, Overtaken e) throws InterruptedException {
+        String message =
+                "The agent obeys an epoch that no node of the cluster knows: " + e.getMessage();
+        alarms.raise(ends.subject(job), Alarms.FOREIGN_EPOCH, message);
+        ends.refuse(job, message + ". Look at that machine; then install its agent anew");
+    }
+
+    /**
+     * What an agent says of a planned move counts when there is one: another job goes on with what that has stopped,
+     * and with that one another, so a stolen agent would have all other jobs out of the record within hours. The first time
+     * it is believed: a leader before may have asked, for a move that was given up. What somebody has cancelled never goes on.
+     */
+    private Outcome believed(JobRecord job, Outcome said, Follower follower) {
+        if (said.getState() != Outcome.State.CHECKPOINTED) {
+            return said;
+        }
+        if (follower.patience.reason().equals(Optional.of(CancelRequest.Reason.ON_REQUEST))) {
+            return said.toBuilder().setState(Outcome.State.CANCELLED).build();
+        }
+        if (job.continues().isEmpty()
+                || follower.patience.wasAsked()
+                || log.state().draining().isPresent()) {
+            return said;
+        }
+        String message =
+                "The agent says again that a planned move has stopped its backup, and there is"
+                        + " none";
+        alarms.raise(ends.subject(job), Alarms.FALSE_REPORT, message);
+        return said.toBuilder().setState(Outcome.State.FAILED).setMessage(message).build();
+    }
+
+    /**
+     * Reads no faster than an agent has something to say: it tells its whole log at once, some 2,000 lines, and then
+     * four times a second how far it is. A long event counts as one for each KiB. Others need the processor, too.
+     */
+    private static final class Pace {
+        private static final int EVENTS = 2_500;
+        private static final long NANOS = TimeUnit.SECONDS.toNanos(1);
+        private int heard;
+        private long since = System.nanoTime();
+
+        void heard(JobEvent event) throws InterruptedException {
+            heard += 1 + (event.getSerializedSize() >> 10);
+            if (heard >= EVENTS) {
+                TimeUnit.NANOSECONDS.sleep(NANOS - (System.nanoTime() - since));
+                heard = 0;
+                since = System.nanoTime();
+            }
+        }
+    }
+
+    private Outcome order(JobRecord job, Follower follower)
+            throws RemoteException, InterruptedException {
+        RecordView lookup = RecordView.in(log.state());
+        if (SettingsJobs.isOf(job)) {
+            return settings.run(lookup, job);
+        }
+        JobOrder order = orderOf(lookup, job);
+        Endpoint endpoint = JobPlanner.agentOf(lookup, job);
+        journal.attach(job.id(), order.getInput(), order.getOutput());
+        boolean heard = false;
+        Context.CancellableContext call = Context.current().withCancellation();
+        Context before = call.attach();
+        follower.call = call;
+        try {
+            follower.patience.heard(System.nanoTime());
+            MediaAgentGrpc.MediaAgentBlockingStub agent = peers.agent(endpoint, job.client());
+            Iterator<JobEvent> events = agent.run(order);
+            Pace pace = new Pace();
+            while (events.hasNext()) {
+                JobEvent event = events.next();
+                pace.heard(event);
+                heard = true;
+                follower.patience.heard(System.nanoTime());
+                switch (event.getEventCase()) {
+                    case PROGRESS ->
+                            journal.progress(job.id(), AgentWords.brief(event.getProgress()));
+                    case LOG -> journal.line(job.id(), AgentWords.brief(event.getLog()));
+                    case OUTCOME -> {
+                        Outcome outcome = AgentWords.brief(event.getOutcome());
+                        journal.progress(job.id(), outcome.getTotals());
+                        return outcome;
+                    }
+                    case EVENT_NOT_SET ->
+                            LOG.debug(
+                                    "Job {}: {} tells what is not known here", job.id(), endpoint);
+                }
+            }
+            throw new RemoteException.Unknown(
+                    "Agent "
+                            + endpoint
+                            + " ended the stream of job "
+                            + job.id()
+                            + " without outcome",
+                    null);
+        } catch (StatusRuntimeException e) {
+            RemoteException remote = AgentWords.refusal(e);
+            if (remote instanceof RemoteException.Refused refused && refused.stale()) {
+                throw new Overtaken(refused);
+            }
+            if (heard && !(remote instanceof RemoteException.Refused)) {
+                throw new Followed(remote);
+            }
+            throw remote;
+        } finally {
+            follower.patience.hungUp();
+            follower.call = null;
+            call.detach(before);
+            call.cancel(null);
+        }
+    }
+
+    private JobOrder orderOf(RecordView lookup, JobRecord job) throws RemoteException {
+        if (job.kind().equals("backup")) {
+            JobOrder order = JobPlanner.backupOrder(lookup, job, peers.context());
+            return withTicket(
+                    order,
+                    OlderPieces.into(
+                            JobPlanner.backupTicket(lookup, job), lookup, peers, job.client()),
+                    order.getOutput());
+        }
+        UUID piece = JobPlanner.pieceOf(job.job()).orElseThrow();
+        CatalogRow row = peers.catalogRow(lookup, piece);
+        JobOrder order =
+                JobPlanner.restoreOrder(lookup, job, row.record(), row.header(), peers.context());
+        // The dry run of a database reads the notes of its dump.
+        boolean namesOnly =
+                order.getRestore().getDryRun()
+                        && !Source.isNamed(Source.place(job.job().pairs().getFirst().output()));
+        return withTicket(
+                order,
+                JobPlanner.readTicket(
+                                job.id(),
+                                JobPlanner.clientOf(lookup, job),
+                                JobPlanner.keyOf(lookup, row.record()).domain(),
+                                row.header())
+                        .setNamesOnly(namesOnly),
+                order.getInput());
+    }
+
+    private JobOrder withTicket(JobOrder order, TicketBody.Builder ticket, String storage) {
+        return order.toBuilder()
+                .setTicket(peers.ticket(ticket, Identifier.parse(storage).endpoint()))
+                .build();
+    }
+
+    /** The state of a job as it is shown. */
+    public static JobView.State stateOf(JobState state) {
+        return JobView.State.valueOf(state.name());
+    }
+
+    @Override
+    public void close() {
+        stop();
+    }
+}

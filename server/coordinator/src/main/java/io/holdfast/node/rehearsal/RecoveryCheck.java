@@ -1,0 +1,103 @@
+package io.holdfast.node.rehearsal;
+
+import io.holdfast.catalog.CatalogException;
+import io.holdfast.chunk.ChunkStore;
+import io.holdfast.chunk.PieceHeader;
+import io.holdfast.chunk.StoreException;
+import io.holdfast.node.config.NodeConfig;
+import io.holdfast.node.config.OwnStore;
+import io.holdfast.node.init.ClusterFiles;
+import io.holdfast.node.init.MbrKeys;
+import io.holdfast.node.stores.PieceRows;
+import io.holdfast.node.stores.RecordCopy;
+import io.holdfast.replication.state.ClusterState;
+import io.holdfast.standard.FormatException;
+import io.holdfast.standard.MbrFormat;
+import io.holdfast.standard.Site;
+import io.holdfast.standard.TextFiles;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.util.Optional;
+
+/**
+ * The part of a rehearsal that asks what a bare machine would have of this node: its MBR file, the record's copy in its store,
+ * and the catalog that the store gives. No server has the passphrase; whether that opens the keys, {@code holdfast verify-mbr} shows.
+ */
+final class RecoveryCheck {
+    private RecoveryCheck() {}
+
+    /** Tells the run what is wrong, and one step. */
+    static void play(NodeConfig node, Sandbox sandbox, RehearsalRun run)
+            throws IOException, CatalogException, InterruptedException {
+        try {
+            String text = TextFiles.decode(Files.readAllBytes(node.mbr()));
+            var _ =
+                    MbrFormat.parse(
+                            text,
+                            ClusterFiles.readPublicKey(node.identity().resolve("cluster-pub.pem")));
+            if (MbrKeys.in(text).isEmpty()) {
+                run.gap(
+                        "The MBR "
+                                + node.mbr()
+                                + " has no keys, so no recovery can begin with it. "
+                                + MbrKeys.HOW_TO_GET);
+            }
+        } catch (IOException | FormatException e) {
+            run.problem("The MBR " + node.mbr() + " is not usable: " + e.getMessage());
+        }
+        Optional<RecordCopy> copy =
+                RecordCopy.read(
+                        new OwnStore(node).folder(),
+                        ClusterFiles.readClusterKey(node.identity()),
+                        run::problem);
+        if (copy.isEmpty()) {
+            run.problem(
+                    "The store of node "
+                            + node.node()
+                            + " has no copy of the record: nothing could be recovered from it alone");
+            return;
+        }
+        String rows = rows(copy.get().tail().materialize(), node.site(), sandbox, run);
+        run.step("recovery", "MBR, the store's record of " + copy.get().written() + ", " + rows);
+    }
+
+    /** Tells the run when the store, by this copy of the record, gives less than the catalog has. @return what it gives, for people */
+    static String rows(ClusterState copy, Site site, Sandbox sandbox, RehearsalRun run)
+            throws IOException, CatalogException, InterruptedException {
+        PieceRows rows = new PieceRows(copy);
+        long same = 0;
+        for (ChunkStore.Tailed frame : sandbox.pieces()) {
+            sandbox.requireGoingOn();
+            try {
+                PieceRows.Found found =
+                        rows.next(PieceHeader.parse(sandbox.view().read(frame.id())));
+                boolean listed =
+                        sandbox.catalog()
+                                .get(found.row().piece())
+                                .filter(p -> p.row().header().equals(frame.id()))
+                                .isPresent();
+                same += listed && found.kind() != PieceRows.Kind.LEFT_BEHIND ? 1 : 0;
+            } catch (StoreException.Missing | StoreException.Corrupt e) {
+                run.problem("A recovery could not read the header of a backup: " + e.getMessage());
+            }
+        }
+        ClusterState state = sandbox.tail().materialize();
+        long listed = sandbox.catalog().status().pieces();
+        long elsewhere =
+                state.expiries().stream().filter(e -> !e.isEverywhere() && e.isAt(site)).count()
+                        + state.lostPieces().size();
+        if (same + elsewhere < listed) {
+            run.problem(
+                    "A recovery from this store would list "
+                            + same
+                            + " of the catalog's "
+                            + listed
+                            + " backups. See: holdfast verify");
+        }
+        return same
+                + " of "
+                + listed
+                + " rows from the store"
+                + rows.twins().map(said -> ". " + said).orElse("");
+    }
+}

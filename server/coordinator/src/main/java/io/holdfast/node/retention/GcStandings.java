@@ -1,0 +1,140 @@
+package io.holdfast.node.retention;
+
+import io.holdfast.agent.proto.v1.CollectorStatusReply;
+import io.holdfast.agent.proto.v1.GcStanding;
+import io.holdfast.node.site.PeerWatch;
+import io.holdfast.node.state.RecordView;
+import io.holdfast.node.stores.StoreCollectors;
+import io.holdfast.node.stores.StoreCollectors.Seen;
+import io.holdfast.replication.site.SiteDescription;
+import io.holdfast.replication.state.Abandonment;
+import io.holdfast.replication.state.ClusterState;
+import io.holdfast.replication.state.ReplState;
+import io.holdfast.replication.state.ReturnReport;
+import io.holdfast.replication.state.StorageMove;
+import io.holdfast.standard.Site;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Optional;
+import java.util.OptionalLong;
+import java.util.Set;
+import java.util.TreeSet;
+
+/** What the leader knows of each site that allows or freezes a deletion there (GC.md, G4). Thread-safe. */
+final class GcStandings {
+
+    private final Site site;
+    private final PeerWatch watch;
+    private final StoreCollectors collectors;
+    private final Duration delay;
+
+    /** @param delay after which a site that an operator has abandoned counts as lost */
+    GcStandings(Site site, PeerWatch watch, StoreCollectors collectors, Duration delay) {
+        this.site = site;
+        this.watch = watch;
+        this.collectors = collectors;
+        this.delay = delay;
+    }
+
+    /** What the leader knows of a store's site. */
+    GcStanding standing(RecordView lookup, StoreCollectors.Store store) {
+        ClusterState state = lookup.state();
+        boolean alone = abandoned(state).isPresent() || noOtherSite(state);
+        String role = role(state, store);
+        Set<String> pins = new TreeSet<>();
+        if (state.draining().isPresent()) {
+            pins.add("a switchover under way");
+        }
+        if (state.repl().mode() == ReplState.Mode.CATCHUP && !alone) {
+            pins.add("the other site, which receives what it lacks");
+        }
+        state.storageMoves().stream()
+                .filter(StorageMove::isActive)
+                .forEach(m -> pins.add("the healing of storage " + m.storage()));
+        state.reports().stream()
+                .filter(ReturnReport::isOpen)
+                .forEach(r ->
+                        pins.add(
+                                "the report of the return of site "
+                                        + r.epoch().site().word()
+                                        + ", which is not signed"));
+        return GcStanding.newBuilder()
+                .setSettled(role.equals("ACTIVE") || role.equals("STANDBY"))
+                .setRole(role)
+                .setOutOfSyncMillis(alone ? 0 : outOfSyncMillis(state))
+                .setForced(state.forcedMicros() != 0 && abandoned(state).isEmpty())
+                .addAllPins(pins)
+                .build();
+    }
+
+    OptionalLong skew(ClusterState state, List<Seen> seen) {
+        return StoreCollectors.skewMillis(seen, abandoned(state).map(Abandonment::site));
+    }
+
+    /** A site that was declared lost counts as lost here once the delay is over: it may still be heard, and ends it. */
+    Optional<Abandonment> abandoned(ClusterState state) {
+        return state.abandoned()
+                .filter(a -> collectors.nowMicros() - a.timeMicros() >= delay.toMillis() * 1_000);
+    }
+
+    boolean noOtherSite(ClusterState state) {
+        return state.mbr().filter(m -> !m.nodes(site.peer()).isEmpty()).isEmpty();
+    }
+
+    /** The role of a store's site in this epoch, or what keeps it from being settled in it. */
+    private String role(ClusterState state, StoreCollectors.Store store) {
+        if (store.site() == site) {
+            return state.draining().isPresent() ? "DRAINING" : "ACTIVE";
+        }
+        List<PeerWatch.Seen> nodes =
+                watch.of(store.site()).stream().filter(PeerWatch.Seen::reachable).toList();
+        if (nodes.isEmpty()) {
+            return "SILENT";
+        }
+        for (PeerWatch.Seen node : nodes) {
+            String role = node.description().map(SiteDescription::state).orElse("UNKNOWN");
+            if (!role.equals("STANDBY")) {
+                return role;
+            }
+            if (!node.description()
+                    .flatMap(SiteDescription::epoch)
+                    .equals(Optional.of(state.epoch()))) {
+                return "STANDBY of an older epoch";
+            }
+        }
+        return "STANDBY";
+    }
+
+    /** What the log says, or silence that the log does not know of yet. */
+    private long outOfSyncMillis(ClusterState state) {
+        long now = collectors.nowMicros();
+        long recorded =
+                state.repl().mode() == ReplState.Mode.SYNC ? 0 : now - state.repl().sinceMicros();
+        long silent = now - watch.lastContactMicros().orElse(0L);
+        return Math.max(recorded, silent) / 1_000;
+    }
+
+    /** Why a sweep would be refused, as far as leader and store know now. */
+    static List<String> freezes(GcStanding standing, CollectorStatusReply status) {
+        List<String> reasons = new ArrayList<>();
+        if (!standing.getSettled()) {
+            reasons.add("the site is " + standing.getRole() + " and not settled in this epoch");
+        }
+        if (standing.getOutOfSyncMillis() > status.getGraceMillis()) {
+            reasons.add(
+                    "replication has not been SYNC for "
+                            + standing.getOutOfSyncMillis() / 1_000
+                            + " s");
+        }
+        if (standing.getForced()) {
+            reasons.add("the epoch was forced and the other site is not reconciled");
+        }
+        Set<String> pins = new TreeSet<>(standing.getPinsList());
+        pins.addAll(status.getPinsList());
+        if (!pins.isEmpty()) {
+            reasons.add("pinned by " + String.join(", ", pins));
+        }
+        return reasons;
+    }
+}

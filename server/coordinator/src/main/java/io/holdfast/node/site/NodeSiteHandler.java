@@ -1,0 +1,210 @@
+package io.holdfast.node.site;
+
+import io.holdfast.modeswitch.SiteAck;
+import io.holdfast.modeswitch.SiteRole;
+import io.holdfast.node.state.ClusterLog;
+import io.holdfast.node.state.Peers;
+import io.holdfast.node.state.RecordView;
+import io.holdfast.replication.raft.LineageSpec;
+import io.holdfast.replication.raft.RaftHost;
+import io.holdfast.replication.raft.SubmitException;
+import io.holdfast.replication.site.NodeStatus;
+import io.holdfast.replication.site.RaftSiteHandler;
+import io.holdfast.replication.site.Recovered;
+import io.holdfast.replication.site.SiteAckSender;
+import io.holdfast.replication.site.SiteDescription;
+import io.holdfast.replication.state.Awaited;
+import io.holdfast.replication.state.JobRecord;
+import io.holdfast.replication.state.Tail;
+import io.holdfast.standard.CatalogRecord;
+import io.holdfast.standard.Endpoint;
+import io.holdfast.standard.Epoch;
+import io.holdfast.standard.Identifier;
+import io.holdfast.transport.epoch.EpochGuard;
+import io.holdfast.transport.epoch.StaleEpochException;
+import io.holdfast.transport.tls.PeerIdentity;
+import io.holdfast.transport.wire.RemoteException;
+import java.io.IOException;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+import java.util.UUID;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * What a node answers to another: the Raft part as {@link RaftSiteHandler} does it, promises by way of
+ * the site machine, and a returned site's jobs only once their bytes and rows have arrived. Those of
+ * a revoked client are taken without, and stay unprotected until they have.
+ */
+public final class NodeSiteHandler extends RaftSiteHandler {
+    /** Of the pieces that have not arrived; each costs a call. */
+    private static final int MOST_TOLD = 20;
+
+    private final EpochGuard guard;
+    private final SiteActions actions;
+    private final ClusterLog log;
+    private final Peers peers;
+    private final Map<String, Long> acks = new ConcurrentHashMap<>();
+    private @Nullable SiteController controller;
+
+    public NodeSiteHandler(
+            RaftHost raft,
+            EpochGuard guard,
+            SiteAckSender sender,
+            Supplier<NodeStatus> status,
+            SiteActions actions,
+            ClusterLog log,
+            Peers peers) {
+        super(raft, guard, sender, status);
+        this.guard = guard;
+        this.actions = actions;
+        this.log = log;
+        this.peers = peers;
+    }
+
+    public void bind(SiteController newController) {
+        controller = newController;
+    }
+
+    /** How many of these nodes have acknowledged something within a time. */
+    public long heardWithin(List<String> nodes, Duration time) {
+        long since = System.nanoTime() - time.toNanos();
+        return nodes.stream()
+                .filter(n -> {
+                    Long at = acks.get(n);
+                    return at != null && at - since > 0;
+                })
+                .count();
+    }
+
+    @Override
+    public AckAnswer ack(SiteAck ack) {
+        AckAnswer answer = super.ack(ack);
+        if (answer.admitted()) {
+            acks.put(ack.node(), System.nanoTime());
+        }
+        return answer;
+    }
+
+    /** {@inheritDoc} The reason names the candidate: two cannot get the same epoch. */
+    @Override
+    public Epoch promise(Epoch epoch, String reason) throws IOException, StaleEpochException {
+        SiteController bound = controller;
+        if (bound == null) {
+            throw new SubmitException.Unavailable("This node is starting.", null);
+        }
+        if (!PeerIdentity.current().id().equals(reason)) {
+            throw new IllegalArgumentException(
+                    "Node " + PeerIdentity.current().id() + " asks for a promise to " + reason);
+        }
+        guard.requirePossible(epoch);
+        Optional<Epoch> standing = bound.promiseAsked(reason, epoch);
+        if (standing.isPresent()) {
+            throw new StaleEpochException(epoch, standing.get());
+        }
+        return guard.max();
+    }
+
+    @Override
+    public boolean askWitness(String candidate, Set<String> lost, long term, long question)
+            throws IOException {
+        SiteController bound = controller;
+        if (bound == null) {
+            throw new SubmitException.Unavailable("This node is starting.", null);
+        }
+        return bound.witnessAsked(candidate, lost, term, question);
+    }
+
+    @Override
+    public Tail readTail(UUID lineage, Epoch epoch) throws IOException, StaleEpochException {
+        guard.observe(epoch);
+        return actions.ownTail(lineage);
+    }
+
+    @Override
+    public Tail readNewestTail(Epoch epoch) throws IOException, StaleEpochException {
+        guard.observe(epoch);
+        return actions.tailToPromoteFrom();
+    }
+
+    @Override
+    public long openLineage(LineageSpec spec, Epoch epoch, boolean join)
+            throws IOException, StaleEpochException {
+        guard.observe(epoch);
+        if (join) {
+            requireReconciled(epoch);
+        }
+        actions.closeLineages(spec.lineage());
+        actions.reopens(spec.lineage());
+        long applied = super.openLineage(spec, epoch, join);
+        log.use(spec.lineage());
+        return applied;
+    }
+
+    /** A member that may hold something of its own joins only after that is archived and offered. */
+    private void requireReconciled(Epoch epoch) throws SubmitException.Unavailable {
+        SiteController bound = controller;
+        boolean ready =
+                bound != null
+                        && bound.state().epoch().equals(epoch)
+                        && (bound.state().role() == SiteRole.STANDBY
+                                || bound.state().role() == SiteRole.WITNESS
+                                || bound.state().role() == SiteRole.AWAIT_CONFIRM
+                                || bound.state().role() == SiteRole.ACTIVE);
+        if (!ready) {
+            throw new SubmitException.Unavailable(
+                    "This node is not ready to join epoch " + epoch + ": it reconciles first.",
+                    null);
+        }
+    }
+
+    @Override
+    public SiteDescription describe(Optional<Epoch> callerEpoch) throws IOException {
+        try {
+            return super.describe(callerEpoch);
+        } catch (IllegalStateException e) {
+            throw new SubmitException.Unavailable("A lineage is just being opened here.", e);
+        }
+    }
+
+    @Override
+    public Recovered recover(Epoch epoch, UUID fromLineage, List<JobRecord> jobs)
+            throws IOException {
+        RecordView lookup = RecordView.in(log.state());
+        Awaited awaited = new Awaited(lookup.state());
+        List<CatalogRecord> lacking = new ArrayList<>();
+        for (JobRecord job : jobs) {
+            boolean known =
+                    lookup.state().job(job.id()).filter(j -> j.state().isComplete()).isPresent();
+            if (lacking.size() < MOST_TOLD
+                    && !known
+                    && awaited.includes(job)
+                    && !hasArrived(lookup, job)) {
+                lacking.add(job.row().orElseThrow());
+            }
+        }
+        if (!lacking.isEmpty()) {
+            throw new SubmitException.Unavailable(
+                    "Backups have not arrived yet, among them "
+                            + Awaited.whose(lacking)
+                            + ". "
+                            + Awaited.ADVICE
+                            + " (once more, if it was backed up there after its revocation)",
+                    null);
+        }
+        return super.recover(epoch, fromLineage, jobs);
+    }
+
+    private boolean hasArrived(RecordView lookup, JobRecord job) throws RemoteException {
+        CatalogRecord row = job.row().orElseThrow();
+        Optional<Endpoint> storage = lookup.now(Identifier.parse(row.location()).endpoint());
+        return storage.isPresent()
+                && peers.storage(storage.get()).keeps(job.id(), job.pieceHeader().orElseThrow())
+                && peers.catalogOf(lookup, row).get(row.piece()).isPresent();
+    }
+}

@@ -1,0 +1,690 @@
+package io.holdfast.node.site;
+
+import com.google.protobuf.ByteString;
+import io.holdfast.modeswitch.ChangeKind;
+import io.holdfast.modeswitch.SiteEffect;
+import io.holdfast.modeswitch.SiteEvent;
+import io.holdfast.modeswitch.SiteRole;
+import io.holdfast.modeswitch.SiteState;
+import io.holdfast.node.api.ApiException;
+import io.holdfast.node.api.Counts;
+import io.holdfast.node.api.FailoverView;
+import io.holdfast.node.api.MoveView;
+import io.holdfast.node.api.PreflightView;
+import io.holdfast.node.api.Requests;
+import io.holdfast.node.api.StepView;
+import io.holdfast.node.api.SwitchoverView;
+import io.holdfast.node.jobs.MoveLimits;
+import io.holdfast.node.state.ClusterRecord;
+import io.holdfast.node.state.RecordView;
+import io.holdfast.node.view.SiteReturn;
+import io.holdfast.node.view.Views;
+import io.holdfast.replication.raft.Written;
+import io.holdfast.replication.site.SiteDescription;
+import io.holdfast.replication.state.ClusterState;
+import io.holdfast.replication.state.Command;
+import io.holdfast.standard.Epoch;
+import io.holdfast.standard.Mbr;
+import io.holdfast.standard.Site;
+import java.io.IOException;
+import java.nio.charset.StandardCharsets;
+import java.time.Duration;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.TreeMap;
+import java.util.UUID;
+import java.util.concurrent.ExecutionException;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.TimeoutException;
+import java.util.function.Supplier;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * The operators' commands that change the active site, and the parts of a change that write into the
+ * cluster's record. One command at a time; a repeated one (same operation id) gets the same answer.
+ */
+public final class SiteOperations {
+    private static final Logger LOG = LoggerFactory.getLogger(SiteOperations.class);
+    private static final Duration COMMAND_LIMIT = MoveLimits.REST;
+    private static final Duration LOOK = Duration.ofMillis(50);
+
+    /** Between a restart and going on alone: a node that was only slow has answered by then. */
+    private static final Duration ALONE = Duration.ofSeconds(5);
+
+    private final String self;
+    private final Site site;
+    private final ClusterRecord log;
+    private final SitePorts.Sightings watch;
+    private final SitePorts.Steps actions;
+    private final SitePorts.Services services;
+    private final Preflight preflight;
+    private final PlannedMove planned;
+    private @Nullable SiteController controller;
+    private @Nullable RunningMove running;
+    private @Nullable RunningMove finished;
+
+    /** Of the thread that watches alone; {@link System#nanoTime}, 0 while it is not so. */
+    private long aloneSince;
+
+    public SiteOperations(
+            String self,
+            String host,
+            Site site,
+            ClusterRecord log,
+            SitePorts.Sightings watch,
+            SitePorts.Steps actions,
+            SitePorts.Services services,
+            Supplier<Mbr> mbr) {
+        this.self = self;
+        this.site = site;
+        this.log = log;
+        this.watch = watch;
+        this.actions = actions;
+        this.services = services;
+        this.preflight = new Preflight(self, host, site, log, watch, mbr);
+        this.planned = new PlannedMove(self, log, services, this::current, this::step);
+    }
+
+    /** The drain and the barrier of a planned move. */
+    PlannedMove planned() {
+        return planned;
+    }
+
+    void bind(SiteController newController) {
+        controller = newController;
+    }
+
+    private SiteController controller() {
+        SiteController bound = controller;
+        if (bound == null) {
+            throw new IllegalStateException("not bound to its controller");
+        }
+        return bound;
+    }
+
+    // ---------------------------------------------------------------- pre-flight
+
+    PreflightView preflight() {
+        if (site == Site.WITNESS) {
+            throw refusal("a witness stores no backup and is never active");
+        }
+        return preflight.look(controller());
+    }
+
+    // ---------------------------------------------------------------- failover
+
+    public FailoverView failover(Requests.Failover request) {
+        if (site == Site.WITNESS) {
+            throw refusal("a witness stores no backup and is never active");
+        }
+        RunningMove mine =
+                begin(
+                        request.operation(),
+                        "failover: " + request.reason(),
+                        request.operator(),
+                        request.force() && Preflight.handsOver(controller().state()),
+                        MoveLimits.DEFAULT);
+        if (!mine.done.isDone() && mine.steps().isEmpty()) {
+            PreflightView before = preflight();
+            mine.step("pre-flight", String.join("; ", before.seen()));
+            if (before.verdict() == PreflightView.Verdict.REFUSED
+                    || before.verdict() == PreflightView.Verdict.NEEDS_FORCE && !request.force()) {
+                fail(mine, refusal(String.join("; ", before.refusals())));
+            } else {
+                List<SiteEvent.Sight> sights =
+                        watch.of(site.peer()).stream()
+                                .filter(PeerWatch.Seen::reachable)
+                                .flatMap(p -> p.description().stream())
+                                .map(d ->
+                                        new SiteEvent.Sight(
+                                                d.node(),
+                                                SiteRole.valueOf(d.state()),
+                                                d.promise().orElse(mine.from)))
+                                .toList();
+                controller().post(new SiteEvent.OperatorFailover(request.force(), sights));
+            }
+        }
+        Epoch opened = await(mine, "failover", COMMAND_LIMIT);
+        ClusterState state = log.state();
+        RecordView lookup = RecordView.in(state);
+        return new FailoverView(
+                mine.operation,
+                mine.steps(),
+                mine.steps().stream().mapToLong(StepView::millis).sum(),
+                mine.from.toString(),
+                opened.toString(),
+                mine.fromLineage,
+                log.lineage(),
+                Views.lossLedger(state, watch.lastContactMicros()),
+                Views.rewritten(lookup),
+                Views.goOn(lookup, site),
+                Views.suspended(lookup, site));
+    }
+
+    /**
+     * Called now and then. After a restart the other site's nodes confirm that this one is still active; where that
+     * site was given up, nobody is there to do so, and this one goes on by that word: by a failover, in a new
+     * epoch. Never while a node there answers. Why this is right: ADR 0009.
+     */
+    void goOnAlone() {
+        SiteState state = controller().state();
+        boolean waits =
+                state.role() == SiteRole.AWAIT_CONFIRM && !state.group().stretched() && log.leads();
+        Optional<GivenUp> word = waits ? GivenUp.of(log.state(), site) : Optional.empty();
+        if (word.isEmpty()) {
+            aloneSince = 0;
+            return;
+        }
+        long now = System.nanoTime();
+        if (aloneSince == 0) {
+            aloneSince = now;
+        } else if (now - aloneSince > ALONE.toNanos()) {
+            aloneSince = now;
+            Requests.Failover wish =
+                    new Requests.Failover(false, word.get().who(), word.get().why(), null);
+            Thread.ofVirtual()
+                    .name("go-on-alone")
+                    .start(() -> {
+                        try {
+                            FailoverView done = failover(wish);
+                            LOG.warn("Goes on alone in epoch {}: {}", done.epoch(), wish.reason());
+                        } catch (ApiException e) {
+                            LOG.info("Does not go on alone yet: {}", e.getMessage());
+                        }
+                    });
+        }
+    }
+
+    private ApiException refusal(String message) {
+        SiteController c = controller();
+        return new ApiException(
+                ApiException.Kind.REFUSED,
+                "Refused at node " + self + ": " + message,
+                "See: holdfast status",
+                c.epoch().toString(),
+                c.role(),
+                null);
+    }
+
+    /**
+     * @param takesBack whether a planned move that only waits for the other site ends because of it
+     */
+    private synchronized RunningMove begin(
+            @Nullable UUID wanted,
+            String reason,
+            String operator,
+            boolean takesBack,
+            MoveLimits limits) {
+        UUID operation = wanted == null ? UUID.randomUUID() : wanted;
+        RunningMove last = finished;
+        if (last != null && last.operation.equals(operation)) {
+            return last;
+        }
+        RunningMove now = running;
+        if (now != null && !now.done.isDone()) {
+            if (now.operation.equals(operation)) {
+                return now;
+            }
+            if (takesBack) {
+                fail(now, refusal("it was taken back by a forced failover"));
+                return begun(operation, reason, operator, limits);
+            }
+            throw refusal("another change of the active site is under way (" + now.reason + ")");
+        }
+        return begun(operation, reason, operator, limits);
+    }
+
+    private synchronized RunningMove begun(
+            UUID operation, String reason, String operator, MoveLimits limits) {
+        SiteController c = controller();
+        RunningMove next =
+                new RunningMove(
+                        operation, reason, operator, c.state().epoch(), log.lineage(), limits);
+        running = next;
+        return next;
+    }
+
+    private static void fail(RunningMove mine, RuntimeException why) {
+        mine.done.completeExceptionally(why);
+    }
+
+    private Epoch await(RunningMove mine, String what, Duration limit) {
+        try {
+            return mine.done.get(limit.toSeconds(), TimeUnit.SECONDS);
+        } catch (ExecutionException e) {
+            if (e.getCause() instanceof ApiException api) {
+                throw api;
+            }
+            throw new ApiException(
+                    ApiException.Kind.FAILED,
+                    "The " + what + " failed: " + e.getMessage(),
+                    "See: holdfast status, and the log of node " + self);
+        } catch (TimeoutException e) {
+            throw new ApiException(
+                    ApiException.Kind.UNKNOWN,
+                    "The " + what + " did not end within " + limit.toSeconds() + " s",
+                    "See: holdfast status; repeat with the same operation id " + mine.operation);
+        } catch (InterruptedException e) {
+            Thread.currentThread().interrupt();
+            throw new ApiException(
+                    ApiException.Kind.UNKNOWN,
+                    "Interrupted during the " + what,
+                    "See: holdfast status");
+        }
+    }
+
+    // ---------------------------------------------------------------- asked meanwhile
+
+    /** How far a command is; empty when it is none of the newest two. Waits for nothing. */
+    Optional<MoveView> move(UUID operation) {
+        return known(operation).map(c -> c.soFar(doing(c, controller().state())));
+    }
+
+    private synchronized Optional<RunningMove> known(UUID operation) {
+        return Stream.of(Optional.ofNullable(running), Optional.ofNullable(finished))
+                .flatMap(Optional::stream)
+                .filter(c -> c.operation.equals(operation))
+                .findFirst();
+    }
+
+    private static String doing(RunningMove command, SiteState state) {
+        return switch (command.done.state()) {
+            case RUNNING ->
+                    state.attempt().map(SiteState.Attempt::stage).map(s -> words(s)).orElse("");
+            case SUCCESS -> "waits until the new epoch is served";
+            case FAILED, CANCELLED -> "";
+        };
+    }
+
+    private static String words(SiteState.Stage stage) {
+        return switch (stage) {
+            case PROMISES, SEAL -> "collects promises";
+            case TAILS -> "reads the logs";
+            case LINEAGE -> "opens the lineage";
+            case COMMIT, TAKEOVER, HANDOVER -> "commits the change of epoch";
+            case WITNESS -> "asks the witness";
+            case LEASE -> "waits until the old leader's lease is over";
+            case JOBS -> "waits until no job runs";
+            case BARRIER -> "waits until the other site is level";
+        };
+    }
+
+    // ---------------------------------------------------------------- told by the controller
+
+    void step(String name, String detail) {
+        RunningMove now = current();
+        if (now != null) {
+            now.step(name, detail);
+        }
+    }
+
+    private synchronized @Nullable RunningMove current() {
+        return running;
+    }
+
+    void refused(String reason) {
+        RunningMove now = current();
+        if (now != null && !now.done.isDone()) {
+            // A switchover is refused while the other site lacks too much.
+            boolean lags =
+                    controller().role().equals("ACTIVE") && !log.state().awaitedPieces().isEmpty();
+            fail(now, refusal(reason + (lags ? PlannedMove.waitsFor(log.state()) : "")));
+        }
+    }
+
+    void failed(Object what, Throwable why) {
+        RunningMove now = current();
+        boolean own =
+                !(what instanceof SiteEffect.CommitReplication)
+                        && !what.toString().startsWith("promise of ")
+                        && !what.equals("replication state")
+                        && !what.equals("catch-up")
+                        && !what.equals("reconcile");
+        if (now != null && !now.done.isDone() && own) {
+            fail(now, new IllegalStateException(what + ": " + why.getMessage(), why));
+        }
+    }
+
+    /** After each step of the machine. */
+    void advanced(SiteState before, SiteState after, SiteEvent event) {
+        RunningMove now = current();
+        if (now == null || now.done.isDone() || before.role() == after.role()) {
+            return;
+        }
+        if (before.role() == SiteRole.DRAINING
+                && after.role() == SiteRole.STANDBY
+                && event instanceof SiteEvent.Tick) {
+            fail(
+                    now,
+                    new ApiException(
+                            ApiException.Kind.UNKNOWN,
+                            "The switchover did not get on: the record decides which site is active"
+                                    + " next",
+                            "See: holdfast status"));
+            return;
+        }
+        if (before.role() == SiteRole.DRAINING && handedOver(before, after)) {
+            finish(now, after.promise());
+            return;
+        }
+        switch (after.role()) {
+            case SEALING -> now.step("seal", "collects promises for the new epoch");
+            case PROMOTING ->
+                    now.step(
+                            before.role() == SiteRole.SEALING ? "promises" : "lease",
+                            before.role() == SiteRole.SEALING
+                                    ? "durable on a quorum: " + promises(after)
+                                    : "waits until that of the old leader is over");
+            case ACTIVE -> {
+                boolean taken =
+                        before.role() == SiteRole.PROMOTING
+                                || before.role() == SiteRole.AWAIT_CONFIRM
+                                        && after.epoch().compareTo(now.from) > 0;
+                // A move that was given up ends with its abort: until then the record drains.
+                if (taken) {
+                    finish(now, after.epoch());
+                }
+            }
+            case FENCED, RECONCILING ->
+                    fail(now, refusal("a higher epoch was seen: " + after.promise()));
+            case BOOT, AWAIT_CONFIRM, STANDBY, DRAINING, WITNESS -> {}
+        }
+    }
+
+    private String notLevel(RunningMove now) {
+        return "the other site did not draw level within "
+                + now.limits.barrier().toSeconds()
+                + " s; the switchover is taken back, and epoch "
+                + now.from
+                + " goes on"
+                + (now.stopped.isEmpty()
+                        ? ""
+                        : ", with a new job for each that was checkpointed ("
+                                + now.stopped.size()
+                                + ")")
+                + ". Heal the way to the other site, or let the line carry the rest, then run"
+                + " switchover again; --barrier waits longer."
+                + PlannedMove.waitsFor(log.state());
+    }
+
+    /** Whether the planned epoch is there: committed here, or seen active at the other site. */
+    private static boolean handedOver(SiteState before, SiteState after) {
+        return after.role() != SiteRole.ACTIVE
+                && before.attempt().filter(a -> a.epoch().equals(after.promise())).isPresent();
+    }
+
+    private static String promises(SiteState state) {
+        return state.attempt()
+                .map(a -> a.promises().stream().collect(Collectors.joining(", ")))
+                .orElse("");
+    }
+
+    private synchronized void finish(RunningMove now, Epoch epoch) {
+        finished = now;
+        now.done.complete(epoch);
+    }
+
+    // ---------------------------------------------------------------- a promotion's write
+
+    /** Seeds the new lineage from the longest tail and opens its epoch. */
+    void promote(Epoch epoch, ChangeKind kind) throws IOException, InterruptedException {
+        RunningMove now = current();
+        boolean forced = kind == ChangeKind.FORCED;
+        String reason = forced && now != null ? now.reason : words(kind);
+        String operator = now == null ? "node " + self : now.operator;
+        UUID lineage = controller().lineageOf(epoch);
+        ClusterState state =
+                actions.seed(lineage, epoch, kind, reason, operator, forced ? lastContact() : 0);
+        log.use(lineage);
+        step("epoch change", "committed in lineage " + lineage);
+        Map<UUID, String> suspended = new TreeMap<>();
+        Views.suspended(RecordView.in(state), site)
+                .forEach(s -> suspended.put(s.client(), s.reason()));
+        log.submitOnceLed(new Command.SetSuspended(suspended), operation("suspended/" + epoch));
+        step("rewrite map", Counts.of(suspended.size(), "client") + " suspended");
+    }
+
+    /** The change of epoch in the same lineage (P3); the machine hears of it when it is applied. */
+    void changeEpoch(
+            Epoch epoch, Epoch parent, ChangeKind kind, String coordinator, UUID operation) {
+        RunningMove now = current();
+        RunningMove asker = now == null || now.done.isDone() ? null : now;
+        String reason =
+                switch (kind) {
+                    case AUTOMATIC ->
+                            "failover: automatic; site "
+                                    + parent.site().word()
+                                    + " was lost at node "
+                                    + self
+                                    + " and at the witness";
+                    case FORCED, PLANNED, FIRST -> asker != null ? asker.reason : words(kind);
+                };
+        UUID lineage = log.lineage();
+        log.changeEpoch(
+                new Command.EpochChange(
+                        epoch,
+                        lineage,
+                        Optional.of(lineage),
+                        0,
+                        log.appliedIndex(),
+                        ByteString.EMPTY,
+                        kind,
+                        coordinator,
+                        reason,
+                        asker != null ? asker.operator : "node " + self,
+                        kind.losesASite() ? lastContact() : 0),
+                parent,
+                operation);
+        step("epoch change", epoch + " committed in the same lineage");
+    }
+
+    /** A reason for the record where no operator waits at this node. */
+    private static String words(ChangeKind kind) {
+        return switch (kind) {
+            case FIRST -> "init";
+            case PLANNED -> "switchover";
+            case FORCED -> "failover: forced";
+            case AUTOMATIC -> "failover: automatic";
+        };
+    }
+
+    /** Of the site that is given up, for its loss ledger; 0 when it was not heard since the start. */
+    private long lastContact() {
+        return watch.lastContactMicros().orElse(0L);
+    }
+
+    private static UUID operation(String what) {
+        return UUID.nameUUIDFromBytes(what.getBytes(StandardCharsets.UTF_8));
+    }
+
+    // ---------------------------------------------------------------- switchover
+
+    private boolean standsBy(SiteDescription peer) {
+        return peer.epoch()
+                .map(in -> new SiteEvent.Sight(peer.node(), SiteRole.valueOf(peer.state()), in))
+                .filter(sight -> sight.standsByIn(controller().state().epoch()))
+                .isPresent();
+    }
+
+    SwitchoverView switchover(Requests.Switchover request) {
+        Site target;
+        try {
+            target = Site.ofWord(request.to());
+        } catch (io.holdfast.standard.FormatException e) {
+            throw new ApiException(ApiException.Kind.USAGE, String.valueOf(e.getMessage()), "");
+        }
+        if (target == site) {
+            throw refusal("site " + site.word() + " is active already");
+        }
+        SiteReturn.requireSigned(log.state(), controller().role());
+        RecordView before = RecordView.in(log.state());
+        List<String> suspendedBefore =
+                Views.suspended(before, site).stream().map(s -> s.name()).toList();
+        RunningMove mine =
+                begin(
+                        request.operation(),
+                        "switchover: " + request.reason(),
+                        request.operator(),
+                        false,
+                        MoveLimits.of(request));
+        if (!mine.done.isDone() && mine.steps().isEmpty()) {
+            watch.round();
+            String coordinator =
+                    watch.of(target).stream()
+                            .filter(PeerWatch.Seen::reachable)
+                            .filter(p -> p.description().filter(this::standsBy).isPresent())
+                            .map(p -> p.node().id())
+                            .findFirst()
+                            .orElse("nobody at site " + target.word());
+            mine.step("pre-flight", "coordinator " + coordinator);
+            controller()
+                    .post(
+                            new SiteEvent.OperatorSwitchover(
+                                    coordinator,
+                                    services.lagBounded(),
+                                    watch.of(site).stream()
+                                            .filter(p -> !p.reachable())
+                                            .map(p -> p.node().id())
+                                            .collect(Collectors.toSet())));
+        }
+        Epoch opened = await(mine, "switchover", mine.limits.whole());
+        awaitTarget(mine, target, opened);
+        RecordView lookup = RecordView.in(log.state());
+        return new SwitchoverView(
+                mine.operation,
+                mine.steps(),
+                site.word(),
+                target.word(),
+                mine.from.toString(),
+                opened.toString(),
+                mine.fromLineage,
+                controller().state().group().stretched()
+                        ? log.lineage()
+                        : controller().lineageOf(opened),
+                Views.rewritten(lookup),
+                suspendedBefore.stream()
+                        .filter(n -> Views.goOn(lookup, target).contains(n))
+                        .toList(),
+                Views.suspended(lookup, target));
+    }
+
+    /** The command is done when the other site serves. */
+    private void awaitTarget(RunningMove mine, Site target, Epoch opened) {
+        long deadline = System.nanoTime() + COMMAND_LIMIT.toNanos();
+        while (System.nanoTime() < deadline) {
+            if (serves(target, opened)) {
+                mine.step("activate", "site " + target.word() + " serves in epoch " + opened);
+                return;
+            }
+            try {
+                Thread.sleep(50);
+            } catch (InterruptedException e) {
+                Thread.currentThread().interrupt();
+                break;
+            }
+        }
+        throw new ApiException(
+                ApiException.Kind.UNKNOWN,
+                "Epoch "
+                        + opened
+                        + " is committed, but site "
+                        + target.word()
+                        + " was not seen active",
+                "See: holdfast status; if it stays so, run failover at site " + target.word());
+    }
+
+    /** Whether a site was seen active, with a leader, in an epoch. */
+    private boolean serves(Site which, Epoch epoch) {
+        return watch.of(which).stream()
+                .filter(PeerWatch.Seen::reachable)
+                .flatMap(p -> p.description().stream())
+                .anyMatch(d ->
+                        d.state().equals("ACTIVE")
+                                && d.leader()
+                                && d.epoch().equals(Optional.of(epoch)));
+    }
+
+    /** Takes the move back, as long as this node leads; the command ends when that is done. */
+    void abortDrain(Epoch epoch) throws InterruptedException {
+        RunningMove now = current();
+        Command abort = new Command.SwitchAbort("it was not drained, or not level, in time");
+        UUID operation = UUID.randomUUID();
+        try {
+            while (!submitted(abort, operation) && log.leads()) {
+                Thread.sleep(LOOK);
+            }
+            step("abort", "goes on in epoch " + epoch);
+        } finally {
+            if (now != null && !now.done.isDone()) {
+                fail(now, refusal(now.gaveUp == null ? notLevel(now) : now.gaveUp));
+            }
+        }
+    }
+
+    /** @return false when it is not known to be done */
+    private boolean submitted(Command command, UUID operation) {
+        try {
+            log.submit(command, operation);
+            return true;
+        } catch (ApiException e) {
+            return switch (e.kind()) {
+                case UNKNOWN, UNAVAILABLE -> false;
+                case REFUSED, STALE_EPOCH, NOT_FOUND, USAGE, FAILED -> throw e;
+            };
+        }
+    }
+
+    /** The last write of the drained lineage; returns once the other site has it. */
+    void handOver(Epoch epoch, ChangeKind kind, String coordinator)
+            throws IOException, InterruptedException {
+        RunningMove now = current();
+        Written written =
+                log.submit(
+                        new Command.EpochChange(
+                                epoch,
+                                controller().lineageOf(epoch),
+                                Optional.of(log.lineage()),
+                                0,
+                                log.appliedIndex(),
+                                ByteString.EMPTY,
+                                kind,
+                                coordinator,
+                                now == null ? words(kind) : now.reason,
+                                now == null ? "node " + self : now.operator,
+                                0),
+                        operation("handover/" + epoch));
+        while (!log.awaitProtected(written.index(), Duration.ofMillis(500))) {
+            if (serves(epoch.site(), epoch)) {
+                break; // it applied the entry and went on before its acknowledgement was heard
+            }
+            if (!log.leads()) {
+                throw new IOException("this node leads no more; the next leader goes on");
+            }
+        }
+        step("epoch change", epoch + " committed, and at site " + epoch.site().word());
+    }
+
+    /** Ends the drained lineage in favour of this site; refused when the other one has it already. */
+    void takeBack(Epoch epoch, Epoch parent, String coordinator) {
+        log.changeEpoch(
+                new Command.EpochChange(
+                        epoch,
+                        controller().lineageOf(epoch),
+                        Optional.of(log.lineage()),
+                        0,
+                        log.appliedIndex(),
+                        ByteString.EMPTY,
+                        ChangeKind.PLANNED,
+                        coordinator,
+                        "switchover: taken back",
+                        "node " + self,
+                        0),
+                parent,
+                operation("take back/" + epoch + "/" + self));
+    }
+}

@@ -1,0 +1,271 @@
+package io.holdfast.node.stores;
+
+import io.grpc.Channel;
+import io.holdfast.agent.proto.v1.RequestContext;
+import io.holdfast.catalog.CatalogPiece;
+import io.holdfast.chunk.ChunkId;
+import io.holdfast.chunk.EndedJobs;
+import io.holdfast.chunk.Mender;
+import io.holdfast.chunk.PieceHeader;
+import io.holdfast.chunk.folder.FolderChunkStore;
+import io.holdfast.common.Alarms;
+import io.holdfast.node.state.Catalogs;
+import io.holdfast.node.state.Pools;
+import io.holdfast.node.state.RecordView;
+import io.holdfast.node.state.Tempo;
+import io.holdfast.replication.pool.Leveller;
+import io.holdfast.replication.pool.MemberClient;
+import io.holdfast.replication.pool.PoolGrid;
+import io.holdfast.replication.pool.PoolRecord;
+import io.holdfast.replication.state.ClusterState;
+import io.holdfast.replication.state.Expiry;
+import io.holdfast.standard.DeviceResource;
+import io.holdfast.standard.Endpoint;
+import io.holdfast.standard.Epoch;
+import io.holdfast.standard.PoolMap;
+import io.holdfast.standard.PoolResource;
+import io.holdfast.standard.Site;
+import io.holdfast.storage.client.StorageClient;
+import io.holdfast.storage.grid.Grids;
+import io.holdfast.storage.service.CollectorService;
+import io.holdfast.storage.service.PoolSeat;
+import io.holdfast.storage.service.StorageService;
+import io.holdfast.transport.tls.ChannelCache;
+import io.holdfast.transport.tls.PeerIdentity;
+import io.holdfast.transport.tls.TlsMaterial;
+import io.holdfast.transport.wire.Wire;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.time.Instant;
+import java.time.InstantSource;
+import java.time.temporal.ChronoUnit;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+import java.util.TreeSet;
+import java.util.UUID;
+import java.util.concurrent.TimeUnit;
+import java.util.function.BooleanSupplier;
+import java.util.function.Function;
+import java.util.function.IntSupplier;
+import java.util.function.Supplier;
+import java.util.stream.Collectors;
+
+/** This node's storage as a member of a pool, whenever the record makes it one. Until then it dials nobody. Thread-safe. */
+public final class PoolMember implements PoolSeat, PoolRecord, AutoCloseable {
+    private static final Duration BUSY = Duration.ofSeconds(1);
+    private static final Duration CALM = Duration.ofSeconds(10);
+
+    private final Endpoint own;
+    private final Site site;
+    private final Supplier<ClusterState> record;
+    private final Supplier<RequestContext> contexts;
+    private final ChannelCache channels;
+    private final InstantSource clock;
+    private final PieceWords words;
+    private final BooleanSupplier booting;
+    private final Leveller leveller;
+    private final PoolGrid grid;
+    private volatile IntSupplier writers = () -> 0;
+    private volatile Function<UUID, Mender.Budget> budgets;
+    private volatile Seat seat = new Seat(List.of(), Optional.empty());
+    private volatile Over over =
+            new Over(ClusterState.empty(), 0, new Ended(Set.of(), EndedJobs.NONE));
+
+    /** The pool, as one list of all pools has it. */
+    private record Seat(List<PoolResource> all, Optional<PoolResource> own) {}
+
+    /** What has ended, as one state says in one minute. */
+    private record Over(ClusterState state, long minute, Ended ended) {}
+
+    /**
+     * @param own where the store is served
+     * @param tls of role storage
+     * @param far the other site's store or pool
+     * @param rows asks the catalogs for a piece
+     * @param booting whether its node has yet to find out where it stands
+     * @param work a folder for the grid
+     */
+    public PoolMember(
+            FolderChunkStore store,
+            Endpoint own,
+            Site site,
+            Supplier<ClusterState> record,
+            TlsMaterial tls,
+            Supplier<Epoch> epoch,
+            Mender.Other far,
+            Function<UUID, Catalogs<CatalogPiece>> rows,
+            BooleanSupplier booting,
+            Path work,
+            Alarms alarms,
+            InstantSource clock) {
+        this.budgets = _ -> Mender.Budget.unlimited(store);
+        this.words = new PieceWords(rows);
+        this.booting = booting;
+        this.own = own;
+        this.site = site;
+        this.record = record;
+        this.contexts = Wire.contexts(tls.identity().cluster(), epoch);
+        this.channels = new ChannelCache(tls, alarms);
+        this.clock = clock;
+        this.leveller =
+                new Leveller(
+                        tls.identity().id(),
+                        store,
+                        this,
+                        member -> new MemberClient(channel(member), contexts),
+                        far,
+                        () -> writers.getAsInt(),
+                        clock);
+        this.grid =
+                new PoolGrid(
+                        tls.identity().id(),
+                        leveller::standing,
+                        (hosts, answers) -> Grids.load().start(tls, hosts, work, answers, alarms));
+        store.poolWith(leveller);
+    }
+
+    private Channel channel(PoolMap.Member member) {
+        return channels.channel(member.endpoint(), PeerIdentity.STORAGE, member.node());
+    }
+
+    public PoolGrid grid() {
+        return grid;
+    }
+
+    public Leveller leveller() {
+        return leveller;
+    }
+
+    /** Lets a storage commit with the other members; before it is served. */
+    public void serves(StorageService storage) {
+        storage.joins(this);
+        writers = storage::writers;
+        budgets = client -> storage.budgets().of(client.toString());
+    }
+
+    /** Begins to level, if the record has a pool for it by now; has a grid while that changes. */
+    public void follow(Tempo tempo) {
+        leveller.follow(() -> tempo.isCalm() ? CALM : BUSY);
+        grid.follow(pool());
+    }
+
+    /** The same, with what keeps the pool's members from sweeping. */
+    public CollectorService.Local pinned(CollectorService.Local here) {
+        Set<String> pins = new TreeSet<>(here.pins());
+        pins.addAll(leveller.pins());
+        return new CollectorService.Local(here.settled(), here.role(), pins);
+    }
+
+    @Override
+    @SuppressWarnings("ReferenceEquality") // asked for each frame of a walk
+    public Optional<PoolResource> pool() {
+        ClusterState state = record.get();
+        List<PoolResource> all = Pools.of(state);
+        Seat known = seat;
+        if (known.all() != all) {
+            known = new Seat(all, Pools.ofStore(state, own));
+            seat = known;
+        }
+        return known.own();
+    }
+
+    @Override
+    public StorageClient dial(PoolMap.Member member) {
+        return new StorageClient(channel(member), contexts, StorageClient.Options.DEFAULT);
+    }
+
+    @Override
+    public Mender.Budget budget(UUID client) {
+        return budgets.apply(client);
+    }
+
+    @Override
+    public long moveRate() {
+        RecordView lookup = RecordView.in(record.get());
+        Optional<Endpoint> name = pool().map(PoolResource::storage);
+        return lookup.devices().stream()
+                .filter(device ->
+                        !device.storages().isEmpty()
+                                && lookup.at(device.storage(), site).equals(name))
+                .mapToLong(DeviceResource::moveRate)
+                .min()
+                .orElse(DeviceResource.MOVE_RATE);
+    }
+
+    @Override
+    @SuppressWarnings("ReferenceEquality") // the same state, not one that looks like it
+    public Ended ended() {
+        ClusterState state = record.get();
+        long now = ChronoUnit.MICROS.between(Instant.EPOCH, clock.instant());
+        long minute = TimeUnit.MICROSECONDS.toMinutes(now);
+        Over known = over;
+        if (known.minute() != minute
+                || known.state() != state && !known.state().expiries().equals(state.expiries())) {
+            Set<ChunkId> expired =
+                    state.expiries().stream()
+                            .filter(expiry -> expiry.isAt(site))
+                            .map(Expiry::header)
+                            .collect(Collectors.toSet());
+            known = new Over(state, minute, new Ended(expired, StoreCollectors.ended(state, now)));
+        }
+        over = new Over(state, minute, known.ended());
+        return known.ended();
+    }
+
+    @Override
+    public Set<ChunkId> proven() {
+        return StoreCare.proven(record.get(), own, site).orElse(Set.of());
+    }
+
+    @Override
+    public Set<ChunkId> stored() {
+        return StoreCare.stored(record.get(), own, site);
+    }
+
+    @Override
+    public Set<ChunkId> spare() {
+        return record.get().expiries().stream()
+                .filter(expiry -> expiry.isAt(site) && !expiry.isEverywhere())
+                .map(Expiry::header)
+                .collect(Collectors.toSet());
+    }
+
+    @Override
+    public boolean isRead() {
+        return record.get().isSeeded() && !booting.getAsBoolean();
+    }
+
+    @Override
+    public Word wordOn(PieceHeader piece) {
+        return words.on(record.get(), piece);
+    }
+
+    @Override
+    public boolean isRevoked(PieceHeader piece) {
+        return words.isRevoked(record.get(), piece);
+    }
+
+    @Override
+    public boolean isHeld(PieceHeader piece) {
+        return record.get().holdOn(piece.record().piece(), piece.record().client()).isPresent();
+    }
+
+    @Override
+    public Set<ChunkId> unendable() {
+        return words.unendable(record.get(), clock.instant());
+    }
+
+    @Override
+    public Map<ChunkId, UUID> givenUp() {
+        return words.givenUp(record.get());
+    }
+
+    @Override
+    public void close() {
+        grid.close();
+        leveller.close();
+        channels.close();
+    }
+}

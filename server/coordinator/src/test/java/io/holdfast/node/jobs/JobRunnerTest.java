@@ -1,0 +1,981 @@
+package io.holdfast.node.jobs;
+
+import static io.holdfast.node.site.FakeSite.eventually;
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import com.google.protobuf.ByteString;
+import io.grpc.Context;
+import io.grpc.ManagedChannel;
+import io.grpc.Status;
+import io.grpc.StatusRuntimeException;
+import io.grpc.stub.StreamObserver;
+import io.holdfast.agent.proto.v1.AcknowledgeReply;
+import io.holdfast.agent.proto.v1.AcknowledgeRequest;
+import io.holdfast.agent.proto.v1.CancelReply;
+import io.holdfast.agent.proto.v1.CancelRequest;
+import io.holdfast.agent.proto.v1.CollectorGrpc;
+import io.holdfast.agent.proto.v1.EndJobsReply;
+import io.holdfast.agent.proto.v1.EndJobsRequest;
+import io.holdfast.agent.proto.v1.ErrorDetail;
+import io.holdfast.agent.proto.v1.JobEvent;
+import io.holdfast.agent.proto.v1.JobOrder;
+import io.holdfast.agent.proto.v1.MediaAgentGrpc;
+import io.holdfast.agent.proto.v1.OpenSessionRequest.Purpose;
+import io.holdfast.agent.proto.v1.Outcome;
+import io.holdfast.agent.proto.v1.PieceFields;
+import io.holdfast.agent.proto.v1.Progress;
+import io.holdfast.catalog.CatalogDatabase;
+import io.holdfast.catalog.CatalogDatabaseConfig;
+import io.holdfast.catalog.CatalogService;
+import io.holdfast.catalog.PieceGate;
+import io.holdfast.chunk.ChunkId;
+import io.holdfast.chunk.ClientKeys;
+import io.holdfast.chunk.PieceHeader;
+import io.holdfast.chunk.Sealer;
+import io.holdfast.chunk.memory.MemoryChunkStore;
+import io.holdfast.common.AlarmKeeper;
+import io.holdfast.common.Alarms;
+import io.holdfast.node.api.ApiException;
+import io.holdfast.node.rest.TestPki;
+import io.holdfast.node.site.NodeSiteHandler;
+import io.holdfast.node.state.ClusterLog;
+import io.holdfast.node.state.Peers;
+import io.holdfast.node.state.TestCluster;
+import io.holdfast.replication.raft.LineageSpec;
+import io.holdfast.replication.raft.RaftHost;
+import io.holdfast.replication.raft.RaftSettings;
+import io.holdfast.replication.raft.RefusedException;
+import io.holdfast.replication.raft.StorageIncarnation;
+import io.holdfast.replication.ship.ShipReport;
+import io.holdfast.replication.site.MachineReport;
+import io.holdfast.replication.site.NodeStatus;
+import io.holdfast.replication.state.Command;
+import io.holdfast.replication.state.JobRecord;
+import io.holdfast.replication.state.JobState;
+import io.holdfast.replication.state.JobTotals;
+import io.holdfast.replication.state.Seed;
+import io.holdfast.standard.CatalogRecord;
+import io.holdfast.standard.CatalogResource;
+import io.holdfast.standard.Chunking;
+import io.holdfast.standard.DeviceResource;
+import io.holdfast.standard.Endpoint;
+import io.holdfast.standard.Epoch;
+import io.holdfast.standard.Site;
+import io.holdfast.storage.client.StorageClient;
+import io.holdfast.storage.client.StorageSession;
+import io.holdfast.storage.service.StorageLimits;
+import io.holdfast.storage.service.StorageService;
+import io.holdfast.transport.epoch.EpochGuard;
+import io.holdfast.transport.tls.GrpcServerHost;
+import io.holdfast.transport.tls.GrpcTls;
+import io.holdfast.transport.tls.PeerIdentity;
+import io.holdfast.transport.tls.Revocation;
+import io.holdfast.transport.tls.RevocationList;
+import io.holdfast.transport.tls.TlsMaterial;
+import io.holdfast.transport.wire.Errors;
+import io.holdfast.transport.wire.RemoteException;
+import io.holdfast.transport.wire.Wire;
+import java.io.IOException;
+import java.net.InetSocketAddress;
+import java.net.ServerSocket;
+import java.nio.charset.StandardCharsets;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.time.Instant;
+import java.time.InstantSource;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+import java.util.UUID;
+import java.util.concurrent.CopyOnWriteArrayList;
+import java.util.concurrent.CountDownLatch;
+import java.util.concurrent.CyclicBarrier;
+import java.util.concurrent.atomic.AtomicInteger;
+import java.util.function.Consumer;
+import org.jspecify.annotations.Nullable;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+
+/** A leader with real record, storage and catalog, and an agent that says what it likes. */
+@Tag("slow")
+class JobRunnerTest {
+    private static final String NODE = "127.10.11.44";
+    private static final TestPki PKI = new TestPki(TestCluster.CLUSTER);
+
+    @TempDir Path temp;
+    private final List<AutoCloseable> open = new ArrayList<>();
+    private final List<Epoch> higher = new CopyOnWriteArrayList<>();
+    private final AlarmKeeper alarms = new AlarmKeeper(InstantSource.system());
+    private final MemoryChunkStore store = new MemoryChunkStore(UUID.randomUUID());
+    private final TlsMaterial node = PKI.of(PeerIdentity.NODE, "l1");
+    private EpochGuard guard;
+    private JobRunner leader;
+    private JobJournal journal;
+    private RaftHost raft;
+    private Peers peers;
+    private Duration lostAfter = JobEnds.LOST_AFTER;
+    private volatile Duration overtakenAfter = Duration.ofMinutes(1);
+
+    /** Empty events that an agent tells before each outcome. */
+    private int chatter;
+
+    private JobRunner.Preparation preparation = (_, _) -> {};
+
+    /** Why the fake agent does not stop a job; null when it does. */
+    private volatile @Nullable StatusRuntimeException notStopping =
+            Status.UNIMPLEMENTED.asRuntimeException();
+
+    private CatalogDatabase catalog;
+    private int storagePort;
+    private int catalogPort;
+
+    private <T extends AutoCloseable> T own(T part) {
+        open.add(part);
+        return part;
+    }
+
+    @BeforeEach
+    void serve() throws Exception {
+        guard = EpochGuard.create(temp.resolve("promise"), TestCluster.FIRST);
+        catalog =
+                own(
+                        CatalogDatabase.open(
+                                CatalogDatabaseConfig.embedded(
+                                        Files.createDirectory(temp.resolve("catalog")))));
+        TlsMaterial storage = PKI.of(PeerIdentity.STORAGE, "l1");
+        StorageService service =
+                own(
+                        new StorageService(
+                                store,
+                                guard,
+                                storage,
+                                () -> Set.of("127.10.11.45"),
+                                StorageLimits.DEFAULT,
+                                alarms));
+        storagePort =
+                own(GrpcServerHost.builder(storage)
+                                .listen(new InetSocketAddress(NODE, 0))
+                                .service(service, StorageService.ROLES)
+                                .service(new Ending(service))
+                                .start())
+                        .port();
+        catalogPort =
+                own(GrpcServerHost.builder(node)
+                                .listen(new InetSocketAddress(NODE, 0))
+                                .service(
+                                        new CatalogService(
+                                                catalog,
+                                                TestCluster.CLUSTER,
+                                                guard,
+                                                PieceGate.OPEN,
+                                                alarms))
+                                .start())
+                        .port();
+    }
+
+    @AfterEach
+    void end() throws Exception {
+        for (AutoCloseable part : open.reversed()) {
+            part.close();
+        }
+    }
+
+    /** What an agent does with an order; an exception is its refusal. */
+    private interface Agent {
+        Outcome.Builder run(JobOrder order) throws Exception;
+    }
+
+    /** Runs a backup of client crit, at whose address this agent listens with this certificate. */
+    private ClusterLog backup(TlsMaterial certificate, Agent agent) throws Exception {
+        return backups(1, certificate, agent);
+    }
+
+    private ClusterLog backups(int jobs, TlsMaterial certificate, Agent agent) throws Exception {
+        return follow(
+                cluster -> {
+                    for (int i = 1; i <= jobs; i++) {
+                        var _ = cluster.backup(TestCluster.CRIT, i);
+                    }
+                },
+                certificate,
+                agent);
+    }
+
+    private ClusterLog follow(Consumer<TestCluster> jobs, TlsMaterial certificate, Agent agent)
+            throws Exception {
+        int port =
+                own(GrpcServerHost.builder(certificate)
+                                .listen(new InetSocketAddress("127.10.11.22", 0))
+                                .service(new Fake(agent, chatter, notStopping))
+                                .start())
+                        .port();
+        TestCluster cluster =
+                TestCluster.create()
+                        .put(
+                                TestCluster.client("crit", "127.10.11.22:" + port, "")
+                                        .toResource(TestCluster.CRIT))
+                        .put(
+                                new DeviceResource(
+                                                "disk",
+                                                "127.10.11.45",
+                                                Endpoint.of(NODE, storagePort),
+                                                TestCluster.LOCATION)
+                                        .toResource(new UUID(0x64, 2)))
+                        .put(
+                                new CatalogResource("main", Endpoint.of(NODE, catalogPort), false)
+                                        .toResource(new UUID(0xca, 1)));
+        jobs.accept(cluster);
+        raft = raft();
+        seed(raft, cluster);
+        ClusterLog log =
+                new ClusterLog(raft, TestCluster.LOCAL_LINEAGE, guard::max, higher::add, alarms);
+        peers = own(new Peers(node, guard::max, TestCluster::mbr, alarms, InstantSource.system()));
+        journal = new JobJournal(temp.resolve("logs"));
+        JobRunner runner =
+                own(new JobRunner(log, peers, journal, alarms, lostAfter, () -> overtakenAfter));
+        eventually("the record is here", () -> log.leads() && log.state().isSeeded());
+        runner.preparesWith(preparation);
+        runner.start();
+        leader = runner;
+        return log;
+    }
+
+    private RaftHost raft() throws IOException {
+        int port;
+        try (ServerSocket socket = new ServerSocket()) {
+            socket.bind(new InetSocketAddress(NODE, 0));
+            port = socket.getLocalPort();
+        }
+        Path folder = temp.resolve("raft");
+        RaftHost raft =
+                own(
+                        RaftHost.start(
+                                "l1",
+                                StorageIncarnation.readOrCreate(folder, UUID::randomUUID),
+                                folder,
+                                Endpoint.of(NODE, port),
+                                node,
+                                RaftSettings.LOOPBACK,
+                                InstantSource.system(),
+                                why -> {}));
+        raft.createLineage(new LineageSpec(TestCluster.LOCAL_LINEAGE, List.of(raft.self(true, 1))));
+        return raft;
+    }
+
+    private static void seed(RaftHost raft, TestCluster cluster) throws Exception {
+        Command.EpochChange first =
+                Command.EpochChange.first(TestCluster.FIRST, TestCluster.LOCAL_LINEAGE, "init");
+        for (int i = 0; ; i++) {
+            try {
+                raft.seed(TestCluster.LOCAL_LINEAGE, Seed.of(cluster.state(), first));
+                return;
+            } catch (RefusedException planted) {
+                return;
+            } catch (IOException electing) {
+                if (i > 2_000) {
+                    throw electing;
+                }
+                Thread.sleep(10);
+            }
+        }
+    }
+
+    private static JobRecord ended(ClusterLog log) throws InterruptedException {
+        eventually("the job ends", () -> job(log).state() != JobState.OPEN);
+        return job(log);
+    }
+
+    private static JobRecord job(ClusterLog log) {
+        return log.state().job(TestCluster.jobId(1)).orElseThrow();
+    }
+
+    private static TlsMaterial crit() {
+        return PKI.of(PeerIdentity.AGENT, TestCluster.CRIT.toString());
+    }
+
+    private static final class Fake extends MediaAgentGrpc.MediaAgentImplBase {
+        private final Agent agent;
+        private final int chatter;
+        private final @Nullable StatusRuntimeException notStopping;
+        private volatile boolean cancelled;
+
+        Fake(Agent agent, int chatter, @Nullable StatusRuntimeException notStopping) {
+            this.notStopping = notStopping;
+            this.agent = agent;
+            this.chatter = chatter;
+        }
+
+        @Override
+        public void run(JobOrder order, StreamObserver<JobEvent> events) {
+            Outcome outcome;
+            try {
+                outcome =
+                        (cancelled
+                                        ? Outcome.newBuilder().setState(Outcome.State.CANCELLED)
+                                        : agent.run(order))
+                                .build();
+            } catch (Exception e) {
+                events.onError(Errors.fromHandler(e));
+                return;
+            }
+            for (int i = 0; i < chatter; i++) {
+                events.onNext(JobEvent.getDefaultInstance());
+            }
+            events.onNext(JobEvent.newBuilder().setOutcome(outcome).build());
+            events.onCompleted();
+        }
+
+        @Override
+        public void cancel(CancelRequest request, StreamObserver<CancelReply> reply) {
+            if (notStopping != null) {
+                reply.onError(notStopping);
+                return;
+            }
+            cancelled = true;
+            reply.onNext(CancelReply.getDefaultInstance());
+            reply.onCompleted();
+        }
+
+        @Override
+        public void acknowledge(
+                AcknowledgeRequest request, StreamObserver<AcknowledgeReply> reply) {
+            reply.onNext(AcknowledgeReply.getDefaultInstance());
+            reply.onCompleted();
+        }
+    }
+
+    /** All that a leader of jobs needs of a collector. */
+    private static final class Ending extends CollectorGrpc.CollectorImplBase {
+        private final StorageService storage;
+
+        Ending(StorageService storage) {
+            this.storage = storage;
+        }
+
+        @Override
+        public void endJobs(EndJobsRequest request, StreamObserver<EndJobsReply> reply) {
+            reply.onNext(
+                    EndJobsReply.newBuilder()
+                            .addAllSent(storage.end(Wire.uuids(request.getJobs(), 1)))
+                            .build());
+            reply.onCompleted();
+        }
+    }
+
+    private static Outcome.Builder completed(ChunkId header) {
+        return Outcome.newBuilder()
+                .setState(Outcome.State.COMPLETED)
+                .setPieceHeader(Wire.bytes(header))
+                .setRoot(ByteString.copyFrom(new byte[32]));
+    }
+
+    /** Sends an empty tree, and makes of it the piece that was ordered. */
+    private ChunkId store(TlsMaterial as, JobOrder order) throws Exception {
+        return store(as, order, false);
+    }
+
+    private ChunkId store(TlsMaterial as, JobOrder order, boolean part) throws Exception {
+        ClientKeys keys = TestCluster.keys(TestCluster.CRIT);
+        Sealer.Sealed root;
+        try (Sealer sealer = new Sealer(keys)) {
+            root = sealer.node("root".getBytes(StandardCharsets.UTF_8), List.of());
+        }
+        byte[] node = root.frame();
+        PieceFields fields = order.getBackup().getFields();
+        PieceHeader header =
+                PieceHeader.seal(
+                        new CatalogRecord(
+                                Wire.uuid(order.getBackup().getPiece(), "piece"),
+                                Wire.uuid(fields.getClient(), "client"),
+                                fields.getClientName(),
+                                fields.getDataPiece(),
+                                fields.getType(),
+                                fields.getOwner(),
+                                fields.getLocation(),
+                                fields.getBackupTimeMicros(),
+                                fields.getExpiryMicros(),
+                                0,
+                                fields.getOriginCatalog(),
+                                fields.getOptionalMap()),
+                        Wire.uuid(order.getJob(), "job"),
+                        part,
+                        Chunking.DEFAULT,
+                        root.reference(),
+                        keys);
+        ManagedChannel channel =
+                GrpcTls.channel(
+                        Endpoint.of(NODE, storagePort), as, PeerIdentity.STORAGE, "l1", alarms);
+        try {
+            StorageClient client =
+                    new StorageClient(channel, order::getContext, StorageClient.Options.DEFAULT);
+            StorageSession session =
+                    client.openSession(
+                            Wire.uuid(order.getJob(), "job"),
+                            order.getOutput(),
+                            Purpose.BACKUP,
+                            order.getTicket());
+            try (StorageClient.PutStream put = client.put(session)) {
+                put.put(node);
+                put.finish();
+            }
+            assertThat(client.commitPiece(session, header.frame()).committed()).isTrue();
+        } finally {
+            channel.shutdownNow();
+        }
+        return header.id();
+    }
+
+    private void assertAlarm(String subject, String kind) {
+        assertThat(alarms.alarms())
+                .anySatisfy(alarm -> {
+                    assertThat(alarm.subject()).isEqualTo(subject);
+                    assertThat(alarm.kind()).isEqualTo(kind);
+                });
+    }
+
+    @Test
+    void whatTheStorageConfirmsIsComplete() throws Exception {
+        TlsMaterial crit = crit();
+        JobRecord job = ended(backup(crit, order -> completed(store(crit, order))));
+        assertThat(job.message()).isEmpty();
+        assertThat(job.state()).isEqualTo(JobState.COMPLETE);
+        assertThat(job.stored().orElseThrow().incarnation()).isEqualTo(store.incarnation());
+        assertThat(catalog.status().pieces()).isEqualTo(1);
+        assertThat(alarms.alarms()).isEmpty();
+    }
+
+    @Test
+    void whatAJobHasSentIsCountedByItsStorageAndItsTicketEndsWithIt() throws Exception {
+        List<JobOrder> orders = new CopyOnWriteArrayList<>();
+        JobRecord job =
+                ended(
+                        backup(
+                                crit(),
+                                order -> {
+                                    orders.add(order);
+                                    store(crit(), order, true);
+                                    return Outcome.newBuilder()
+                                            .setState(Outcome.State.FAILED)
+                                            .setTotals(
+                                                    Progress.newBuilder().setBytesStored(1L << 45));
+                                }));
+
+        assertThat(job.totals().bytesStored()).as("one small node").isBetween(1L, 200L);
+        assertThatThrownBy(() -> store(crit(), orders.getFirst())).hasMessageContaining("is over");
+    }
+
+    @Test
+    void whoHasUsedUpHisQuotaGetsNoTicket() throws Exception {
+        ClusterLog log =
+                follow(
+                        cluster -> {
+                            cluster.set(TestCluster.CRIT, Map.of("quota", "1MB"));
+                            cluster.pass(
+                                    Duration.between(
+                                            Instant.ofEpochMilli(cluster.now() / 1000),
+                                            Instant.now()));
+                            cluster.apply(
+                                    new Command.JobEnded(
+                                            cluster.backup(TestCluster.CRIT, 2).id(),
+                                            JobState.FAILED,
+                                            Optional.empty(),
+                                            Optional.empty(),
+                                            JobTotals.NONE.withStored(1_000_000),
+                                            "",
+                                            Optional.empty()));
+                            var _ = cluster.backup(TestCluster.CRIT, 1);
+                        },
+                        crit(),
+                        order -> completed(store(crit(), order)));
+
+        assertThat(ended(log).state()).isEqualTo(JobState.FAILED);
+        assertThat(job(log).message())
+                .contains("has used up its quota", "holdfast client set crit --quota");
+    }
+
+    @Test
+    void aJobThatIsCancelledInItsPushEndsThatAndDoesNotBegin() throws Exception {
+        CountDownLatch pushes = new CountDownLatch(1);
+        notStopping = null;
+        preparation =
+                (_, _) -> {
+                    CountDownLatch stopped = new CountDownLatch(1);
+                    Context.current().addListener(_ -> stopped.countDown(), Runnable::run);
+                    pushes.countDown();
+                    stopped.await();
+                    throw new ApiException(ApiException.Kind.REFUSED, "no method", "");
+                };
+        TlsMaterial crit = crit();
+        ClusterLog log = backup(crit, order -> completed(store(crit, order)));
+        pushes.await();
+
+        leader.cancel(job(log));
+
+        assertThat(ended(log).state()).isEqualTo(JobState.CANCELLED);
+    }
+
+    /** Once this was a job that nothing could end, and that held up every planned move. */
+    @Test
+    void whatAnAgentCallsTheRootIsNotAsked() throws Exception {
+        TlsMaterial crit = crit();
+        JobRecord job =
+                ended(
+                        backup(
+                                crit,
+                                order ->
+                                        completed(store(crit, order))
+                                                .setRoot(ByteString.copyFrom(new byte[60_000]))));
+        assertThat(job.state()).isEqualTo(JobState.COMPLETE);
+        assertThat(job.row().orElseThrow().optional().get("root")).hasSize(64);
+    }
+
+    /** Whoever owns a client does not fill the record of the cluster. */
+    @Test
+    void ofALongStoryTheBeginningIsKept() throws Exception {
+        String story = "x".repeat(900_000);
+        JobRecord job =
+                ended(
+                        backup(
+                                crit(),
+                                order ->
+                                        Outcome.newBuilder()
+                                                .setState(Outcome.State.FAILED)
+                                                .setMessage(story)));
+        assertThat(job.state()).isEqualTo(JobState.FAILED);
+        assertThat(job.message()).hasSizeBetween(AgentWords.MAX_CHARS, AgentWords.MAX_CHARS + 100);
+    }
+
+    @Test
+    void oneClientLeavesSlotsToOthers() throws Exception {
+        AtomicInteger now = new AtomicInteger();
+        AtomicInteger most = new AtomicInteger();
+        CyclicBarrier together = new CyclicBarrier(JobRunner.PART);
+        ClusterLog log =
+                backups(
+                        2 * JobRunner.PART,
+                        crit(),
+                        order -> {
+                            most.accumulateAndGet(now.incrementAndGet(), Math::max);
+                            together.await();
+                            now.decrementAndGet();
+                            return Outcome.newBuilder().setState(Outcome.State.FAILED);
+                        });
+        eventually("all have ended", () -> log.state().openJobs().isEmpty());
+        assertThat(most).hasValue(JobRunner.PART);
+    }
+
+    /** Else it would go on for ever, twice a second, until the record has no other jobs. */
+    @Test
+    void withoutAPlannedMoveNoneStopsABackupAgainAndAgain() throws Exception {
+        ClusterLog log =
+                follow(
+                        cluster -> {
+                            JobRecord first =
+                                    cluster.end(
+                                            cluster.backup(TestCluster.CRIT, 1),
+                                            JobState.CHECKPOINTED,
+                                            "");
+                            cluster.apply(
+                                    Checkpoints.successor(
+                                            cluster.lookup(),
+                                            first,
+                                            cluster.lookup().client("crit")));
+                        },
+                        crit(),
+                        order -> Outcome.newBuilder().setState(Outcome.State.CHECKPOINTED));
+        eventually("the successor ends", () -> log.state().openJobs().isEmpty());
+        JobRecord successor = log.state().job(job(log).continuedBy().orElseThrow()).orElseThrow();
+        assertThat(successor.state()).isEqualTo(JobState.FAILED);
+        assertThat(Checkpoints.due(log.state())).isEmpty();
+        assertAlarm("client crit", Alarms.FALSE_REPORT);
+    }
+
+    @Test
+    void whatWasCancelledGetsNoSuccessorWhateverItsAgentSays() throws Exception {
+        CountDownLatch begun = new CountDownLatch(1);
+        CountDownLatch cancelled = new CountDownLatch(1);
+        ClusterLog log =
+                backup(
+                        crit(),
+                        order -> {
+                            begun.countDown();
+                            cancelled.await();
+                            return Outcome.newBuilder().setState(Outcome.State.CHECKPOINTED);
+                        });
+        begun.await();
+        assertThatThrownBy(() -> leader.cancel(job(log))).isInstanceOf(RemoteException.class);
+        cancelled.countDown();
+
+        assertThat(ended(log).state()).isEqualTo(JobState.CANCELLED);
+        assertThat(Checkpoints.due(log.state())).isEmpty();
+    }
+
+    @Test
+    void whoeverTalksWithoutEndIsHeardSlowly() throws Exception {
+        chatter = 7_501;
+        long from = System.nanoTime();
+        ended(backup(crit(), order -> Outcome.newBuilder().setState(Outcome.State.FAILED)));
+        assertThat(Duration.ofNanos(System.nanoTime() - from)).isGreaterThan(Duration.ofSeconds(3));
+    }
+
+    /** The fake does not know how to stop a job. */
+    @Test
+    void whoDoesNotStopHoldsNobodyUp() throws Exception {
+        CountDownLatch never = new CountDownLatch(1);
+        CountDownLatch begun = new CountDownLatch(1);
+        ClusterLog log =
+                backup(
+                        crit(),
+                        order -> {
+                            begun.countDown();
+                            never.await();
+                            return completed(TestCluster.chunkId(7));
+                        });
+        begun.await();
+        assertThatThrownBy(() -> leader.checkpoint(job(log))).isInstanceOf(RemoteException.class);
+        leader.endOverdue();
+        assertThat(job(log).state()).isEqualTo(JobState.OPEN);
+        eventually(
+                "the job ends without its agent",
+                () -> {
+                    leader.endOverdue();
+                    return job(log).state() != JobState.OPEN;
+                });
+        assertThat(job(log).state()).isEqualTo(JobState.CHECKPOINTED);
+        assertThat(job(log).message()).contains("it may still be at work");
+        eventually("nobody follows it", leader::idle);
+        never.countDown();
+    }
+
+    @Test
+    void aPieceThatNobodyStoredIsNoBackup() throws Exception {
+        JobRecord job = ended(backup(crit(), order -> completed(TestCluster.chunkId(7))));
+        assertThat(job.state()).isEqualTo(JobState.FAILED);
+        assertThat(job.message()).contains("the storage does not have it");
+        assertAlarm("client crit", Alarms.FALSE_REPORT);
+        assertThat(catalog.status().pieces()).isZero();
+    }
+
+    /** Collection would let it go, and every piece would be shown UNPROTECTED for the lack of it. */
+    @Test
+    void aPartOfABackupIsNoBackup() throws Exception {
+        JobRecord job = ended(backup(crit(), order -> completed(store(crit(), order, true))));
+        assertThat(job.state()).isEqualTo(JobState.FAILED);
+        assertThat(job.message()).contains("stored a part of it");
+        assertAlarm("client crit", Alarms.FALSE_REPORT);
+        assertThat(catalog.status().pieces()).isZero();
+    }
+
+    @Test
+    void anotherJobsPieceIsNoBackup() throws Exception {
+        PieceHeader other = other();
+        JobRecord job = ended(backup(crit(), order -> completed(other.id())));
+        assertThat(job.state()).isEqualTo(JobState.FAILED);
+        assertThat(job.message()).contains("of client victim");
+        assertAlarm("client crit", Alarms.FALSE_REPORT);
+    }
+
+    /** A piece of client victim, in the store. */
+    private PieceHeader other() throws Exception {
+        UUID nobody = new UUID(7, 7);
+        ClientKeys keys = TestCluster.keys(TestCluster.NONCRIT);
+        Sealer.Sealed root;
+        try (Sealer sealer = new Sealer(keys)) {
+            root = sealer.node(new byte[1], List.of());
+        }
+        byte[] node = root.frame();
+        var _ = store.append(nobody, node, 0, node.length);
+        PieceHeader header =
+                PieceHeader.seal(
+                        new CatalogRecord(
+                                new UUID(1, 1),
+                                TestCluster.NONCRIT,
+                                "victim",
+                                "/data",
+                                "files/full",
+                                "ann",
+                                "x",
+                                1,
+                                2,
+                                3,
+                                "main",
+                                java.util.Map.of()),
+                        new UUID(2, 2),
+                        false,
+                        Chunking.DEFAULT,
+                        root.reference(),
+                        keys);
+        assertThat(store.commitPiece(nobody, header.frame())).isEmpty();
+        return header;
+    }
+
+    @Test
+    void whoeverAnswersAtAClientsAddressIsNotThatClient() throws Exception {
+        String evil = TestCluster.NONCRIT.toString();
+        AtomicInteger ordered = new AtomicInteger();
+        JobRecord job =
+                ended(
+                        backup(
+                                PKI.of(PeerIdentity.AGENT, evil),
+                                order -> {
+                                    ordered.incrementAndGet();
+                                    return completed(TestCluster.chunkId(7));
+                                }));
+        assertThat(job.state()).isEqualTo(JobState.FAILED);
+        assertThat(job.message())
+                .contains("Refused client noncrit: it answered at", "in the place of client crit");
+        assertThat(ordered).hasValue(0);
+        assertThat(alarms.alarms())
+                .singleElement()
+                .satisfies(alarm -> {
+                    assertThat(alarm.kind()).isEqualTo(Alarms.WRONG_IDENTITY);
+                    assertThat(alarm.subject()).startsWith("address 127.10.11.22:");
+                    assertThat(alarm.message()).contains(evil);
+                });
+    }
+
+    @Test
+    void theEpochThatAnAgentAnswersIsNotBelieved() throws Exception {
+        AtomicInteger ordered = new AtomicInteger();
+        ClusterLog log =
+                backup(
+                        crit(),
+                        order -> {
+                            ordered.incrementAndGet();
+                            throw Errors.status(
+                                    ErrorDetail.Code.STALE_EPOCH,
+                                    "stale",
+                                    "",
+                                    new Epoch(2, Site.DR));
+                        });
+        eventually("it is asked again", () -> ordered.get() >= 3);
+        assertThat(higher).isEmpty();
+        assertThat(job(log).state()).isEqualTo(JobState.OPEN);
+        overtakenAfter = Duration.ZERO;
+        assertThat(ended(log).state()).isEqualTo(JobState.FAILED);
+        assertAlarm("client crit", Alarms.FOREIGN_EPOCH);
+    }
+
+    @Test
+    void norThatWithWhichItAnswersACancellation() throws Exception {
+        CountDownLatch pushes = new CountDownLatch(1);
+        CountDownLatch cancelled = new CountDownLatch(1);
+        notStopping =
+                Errors.status(ErrorDetail.Code.STALE_EPOCH, "stale", "", new Epoch(2, Site.DR));
+        preparation =
+                (_, _) -> {
+                    pushes.countDown();
+                    cancelled.await();
+                };
+        TlsMaterial crit = crit();
+        ClusterLog log = backup(crit, order -> completed(store(crit, order)));
+        pushes.await();
+        overtakenAfter = Duration.ZERO;
+
+        assertThatThrownBy(() -> leader.cancel(job(log)))
+                .isInstanceOfSatisfying(
+                        RemoteException.Refused.class, e -> assertThat(e.maxEpoch()).isEmpty());
+        cancelled.countDown();
+
+        assertThat(ended(log).state()).isEqualTo(JobState.FAILED);
+        assertThat(higher).isEmpty();
+        assertAlarm("client crit", Alarms.FOREIGN_EPOCH);
+    }
+
+    /** Else some months of hourly reports leave no node the memory for a snapshot. */
+    @Test
+    void manyLongReportsDoNotFillTheRecord() throws Exception {
+        TlsMaterial crit = crit();
+        String story = "x".repeat(3_900);
+        ClusterLog log =
+                follow(
+                        cluster -> {
+                            for (int i = 2; i < 7; i++) {
+                                var _ =
+                                        cluster.end(
+                                                cluster.backup(TestCluster.CRIT, i),
+                                                JobState.FAILED,
+                                                "x".repeat(RecordShare.MOST_CHARS / 5 + 1));
+                            }
+                            var _ = cluster.backup(TestCluster.CRIT, 1, "incremental");
+                        },
+                        crit,
+                        order ->
+                                completed(store(crit, order))
+                                        .setMessage(story)
+                                        .addMounted("/data/db")
+                                        .addMounted("/data/" + story)
+                                        .addHalfRestored("/data/" + story));
+        JobRecord job = ended(log);
+        assertThat(job.message()).hasSizeLessThan(400);
+        assertThat(job.row().orElseThrow().optional())
+                .containsEntry("mounted", "/data/db")
+                .containsEntry("lacks", "/data");
+        assertThat(temp.resolve("logs/" + job.id() + ".log"))
+                .content()
+                .contains(RecordShare.CUT, story);
+        assertThat(RecordShare.isUsedUp(log.state(), TestCluster.NONCRIT)).isFalse();
+    }
+
+    /** It has completed, at a site that was cut off, more than this one will ever take. */
+    @Test
+    void aSiteThatReturnsDoesNotWaitForARevokedClient() throws Exception {
+        List<TestCluster> cutOff = new ArrayList<>();
+        ClusterLog log = follow(cutOff::add, crit(), _ -> Outcome.newBuilder());
+        TestCluster there = cutOff.getFirst();
+        JobRecord flood = there.complete(there.backup(TestCluster.CRIT, 1));
+        NodeStatus status =
+                new NodeStatus(
+                        Site.LOCAL,
+                        "ACTIVE",
+                        Optional.of(log.lineage()),
+                        0,
+                        "test",
+                        ShipReport.NONE,
+                        MachineReport.NONE,
+                        0);
+        NodeSiteHandler site =
+                new NodeSiteHandler(raft, guard, null, () -> status, null, log, peers);
+        UUID lineage = UUID.randomUUID();
+        assertThatThrownBy(() -> site.recover(TestCluster.FIRST, lineage, List.of(flood)))
+                .hasMessageContaining("not arrived yet, among them 1 of client crit")
+                .hasMessageContaining("holdfast client revoke");
+
+        log.submit(there.revocation(TestCluster.CRIT));
+
+        assertThat(site.recover(TestCluster.FIRST, lineage, List.of(flood)).merged())
+                .containsExactly(flood.id());
+        assertThat(log.state().unprotectedPieces()).as("it may still come").hasSize(1);
+        assertThat(log.state().awaitedPieces()).isEmpty();
+    }
+
+    /** It says nothing, so no message of it would show that it is revoked. */
+    @Test
+    void aRevokedAgentIsCutAndItsJobEnds() throws Exception {
+        RevocationList revoked = RevocationList.open(temp.resolve("revocations"), node);
+        node.obey(revoked);
+        CountDownLatch begun = new CountDownLatch(1);
+        CountDownLatch cut = new CountDownLatch(1);
+        ClusterLog log =
+                backup(
+                        crit(),
+                        _ -> {
+                            io.grpc.Context.current()
+                                    .addListener(_ -> cut.countDown(), Runnable::run);
+                            begun.countDown();
+                            cut.await();
+                            return completed(TestCluster.chunkId(7));
+                        });
+        begun.await();
+        revoked.learn(
+                List.of(
+                        Revocation.sign(
+                                        PKI.of(PeerIdentity.OPERATOR, "ada"),
+                                        List.of("agent/" + TestCluster.CRIT),
+                                        InstantSource.system())
+                                .text()));
+        leader.endOverdue();
+        eventually("the agent is cut", () -> cut.getCount() == 0);
+        assertThat(ended(log).state()).isEqualTo(JobState.FAILED);
+        assertThat(job(log).message()).contains("revoked");
+    }
+
+    @Test
+    void deadAgentsHoldUpNoLivingOne() throws Exception {
+        int dead = 300;
+        ClusterLog log =
+                follow(
+                        cluster -> {
+                            for (int i = 1; i <= dead; i++) {
+                                UUID id = new UUID(0xdead, i);
+                                cluster.put(
+                                        TestCluster.client(
+                                                        "dead" + i,
+                                                        "127.10.11.99:" + (20_000 + i),
+                                                        "")
+                                                .toResource(id));
+                                var _ = cluster.backup(id, i);
+                            }
+                            var _ = cluster.backup(TestCluster.CRIT, dead + 1);
+                        },
+                        crit(),
+                        order -> completed(store(crit(), order)));
+        eventually(
+                "the living one is backed up",
+                () -> log.state().backedMicros(TestCluster.CRIT).isPresent());
+        assertThat(log.state().openJobs()).as("the dead ones, still waited for").hasSize(dead);
+    }
+
+    @Test
+    void aDeadStorageIsNamedAndNotWaitedForWithoutEnd() throws Exception {
+        storagePort = 1;
+        lostAfter = Duration.ofSeconds(1);
+        ClusterLog log =
+                backup(
+                        crit(),
+                        _ ->
+                                Outcome.newBuilder()
+                                        .setState(Outcome.State.COMPLETED)
+                                        .setPieceHeader(Wire.bytes(TestCluster.chunkId(1))));
+        assertThat(ended(log).state()).isEqualTo(JobState.FAILED);
+        assertThat(job(log).message()).contains("Storage " + NODE + ":1 did not answer");
+        assertThat(journal.view(job(log).id()).lines())
+                .filteredOn(l -> l.level().equals("WARNING"))
+                .singleElement()
+                .asString()
+                .contains("waits for storage");
+    }
+
+    @Test
+    void aDeadCatalogIsNamedAndNotWaitedForWithoutEnd() throws Exception {
+        catalogPort = 1;
+        lostAfter = Duration.ofSeconds(1);
+        ClusterLog log = backup(crit(), order -> completed(store(crit(), order)));
+        eventually(
+                "it says why it waits",
+                () ->
+                        journal.view(job(log).id())
+                                .progress()
+                                .getPhase()
+                                .equals("waits for catalog main"));
+        assertThat(ended(log).state()).isEqualTo(JobState.FAILED);
+        assertThat(job(log).message()).contains("Catalog main did not answer");
+        assertThat(journal.view(job(log).id()).lines())
+                .filteredOn(l -> l.level().equals("WARNING"))
+                .hasSize(1);
+    }
+
+    @Test
+    void aFirstBackupByHandSaysInPlainWordsThatNoAgentListens() throws Exception {
+        UUID id = new UUID(0xdead, 1);
+        ClusterLog log =
+                follow(
+                        cluster -> {
+                            cluster.put(
+                                    TestCluster.client("new", "127.10.11.99:20001", "")
+                                            .toResource(id));
+                            var _ = cluster.backup(id, 1);
+                        },
+                        crit(),
+                        _ -> Outcome.newBuilder());
+        UUID job = job(log).id();
+        eventually(
+                "it says why it waits",
+                () ->
+                        journal.view(job)
+                                .progress()
+                                .getPhase()
+                                .equals("waits for its agent, which does not answer"));
+        leader.failFast(job);
+        assertThat(ended(log).message())
+                .endsWith(
+                        "at 127.10.11.99:20001: Cannot connect: connection refused. Start the agent, then run the job again");
+    }
+}

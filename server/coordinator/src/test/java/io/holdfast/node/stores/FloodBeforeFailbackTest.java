@@ -1,0 +1,400 @@
+package io.holdfast.node.stores;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.grpc.ManagedChannel;
+import io.holdfast.catalog.CatalogRow;
+import io.holdfast.chunk.ChunkId;
+import io.holdfast.chunk.ChunkStore;
+import io.holdfast.chunk.ClientKeys;
+import io.holdfast.chunk.Frame;
+import io.holdfast.chunk.Mender;
+import io.holdfast.chunk.PieceHeader;
+import io.holdfast.chunk.Sealer;
+import io.holdfast.chunk.folder.FolderChunkStore;
+import io.holdfast.chunk.gc.CollectedStore;
+import io.holdfast.chunk.memory.MemoryChunkStore;
+import io.holdfast.node.jobs.JobPlanner;
+import io.holdfast.node.state.Catalogs;
+import io.holdfast.node.state.TestCluster;
+import io.holdfast.replication.ship.Scrub;
+import io.holdfast.replication.ship.ShipOptions;
+import io.holdfast.replication.ship.Shipper;
+import io.holdfast.replication.state.Command;
+import io.holdfast.replication.state.JobRecord;
+import io.holdfast.replication.state.JobState;
+import io.holdfast.replication.state.JobTotals;
+import io.holdfast.standard.CatalogRecord;
+import io.holdfast.standard.Chunking;
+import io.holdfast.standard.Endpoint;
+import io.holdfast.standard.Site;
+import io.holdfast.storage.client.StorageClient;
+import io.holdfast.storage.service.ClientBudgets;
+import io.holdfast.storage.service.FreeSpace;
+import io.holdfast.storage.service.StorageLimits;
+import io.holdfast.storage.service.StorageService;
+import io.holdfast.transport.auth.CertificateAuthority;
+import io.holdfast.transport.epoch.EpochGuard;
+import io.holdfast.transport.tls.GrpcServerHost;
+import io.holdfast.transport.tls.GrpcTls;
+import io.holdfast.transport.tls.PeerIdentity;
+import io.holdfast.transport.tls.TlsMaterial;
+import io.holdfast.transport.wire.Wire;
+import java.lang.reflect.InvocationTargetException;
+import java.lang.reflect.Proxy;
+import java.net.InetSocketAddress;
+import java.nio.file.Path;
+import java.security.SecureRandom;
+import java.time.Duration;
+import java.time.Instant;
+import java.time.InstantSource;
+import java.util.ArrayList;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+import java.util.SplittableRandom;
+import java.util.UUID;
+import java.util.concurrent.Callable;
+import java.util.concurrent.atomic.AtomicLong;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+
+/** A real record, shipper and scrub, wired as Shipping and StoreCare wire them. The thief is client crit. */
+@Tag("slow")
+class FloodBeforeFailbackTest {
+    private static final Endpoint HOME = Endpoint.parse(TestCluster.STORAGE);
+    private static final UUID SESSION = UUID.randomUUID();
+    private static final CertificateAuthority AUTHORITY =
+            CertificateAuthority.createRoot(
+                            TestCluster.CLUSTER,
+                            Duration.ofDays(9),
+                            InstantSource.system(),
+                            new SecureRandom())
+                    .createIssuing("local", Duration.ofDays(9));
+
+    @TempDir Path folder;
+    private final TestCluster cluster = TestCluster.create();
+    private final MemoryChunkStore other = new MemoryChunkStore(UUID.randomUUID());
+    private final List<CatalogRow> rows = new ArrayList<>();
+    private final List<AutoCloseable> open = new ArrayList<>();
+
+    @AfterEach
+    void stop() throws Exception {
+        for (AutoCloseable one : open.reversed()) {
+            one.close();
+        }
+    }
+
+    private JobRecord backUp(UUID client, int number, int chunks, ChunkStore... stores)
+            throws Exception {
+        JobRecord job = cluster.backup(client, number);
+        CatalogRecord row = JobPlanner.row(cluster.lookup(), job, 1000, Map.of());
+        ClientKeys keys = TestCluster.keys(client);
+        List<byte[]> frames = new ArrayList<>();
+        byte[] header;
+        try (Sealer sealer = new Sealer(keys)) {
+            SplittableRandom random = new SplittableRandom(number);
+            for (int i = 0; i < chunks; i++) {
+                byte[] plain = new byte[20_000];
+                random.nextBytes(plain);
+                frames.add(sealer.data(plain, 0, plain.length).frame());
+            }
+            Sealer.Sealed root = sealer.node(new byte[1], frames.stream().map(Frame::id).toList());
+            frames.add(root.frame());
+            header =
+                    PieceHeader.seal(row, job.id(), false, Chunking.DEFAULT, root.reference(), keys)
+                            .frame();
+        }
+        for (ChunkStore store : stores) {
+            for (byte[] frame : frames) {
+                store.append(SESSION, frame, 0, frame.length);
+            }
+            assertThat(store.commitPiece(SESSION, header)).isEmpty();
+        }
+        cluster.apply(
+                new Command.JobEnded(
+                        job.id(),
+                        JobState.COMPLETE,
+                        Optional.of(row),
+                        Optional.of(Frame.id(header)),
+                        JobTotals.NONE,
+                        "",
+                        Optional.empty()));
+        rows.add(new CatalogRow(row, Frame.id(header)));
+        return cluster.job(job.id());
+    }
+
+    private static TlsMaterial member(String id) throws Exception {
+        return TlsMaterial.of(
+                AUTHORITY.enrol(PeerIdentity.STORAGE, id, Duration.ofDays(1), List.of()),
+                InstantSource.system());
+    }
+
+    private Shipper shipTo(ChunkStore store, Endpoint storage, Site site) throws Exception {
+        StorageService service =
+                new StorageService(
+                        store,
+                        EpochGuard.create(folder.resolve("epoch"), TestCluster.FIRST),
+                        member("to"),
+                        Set::of,
+                        StorageLimits.DEFAULT,
+                        (_, _, _) -> {});
+        open.add(service);
+        GrpcServerHost host =
+                GrpcServerHost.builder(member("to"))
+                        .listen(new InetSocketAddress("127.0.0.1", 0))
+                        .service(service, StorageService.ROLES)
+                        .start();
+        open.add(host::abort);
+        ManagedChannel channel =
+                GrpcTls.channel(
+                        Endpoint.of("127.0.0.1", host.port()),
+                        member("from"),
+                        Set.of(PeerIdentity.STORAGE));
+        open.add(channel::shutdownNow);
+        Duration soon = Duration.ofMillis(100);
+        Shipper shipper =
+                new Shipper(
+                        other,
+                        "peer",
+                        new StorageClient(
+                                channel,
+                                Wire.contexts(TestCluster.CLUSTER, () -> TestCluster.FIRST),
+                                new StorageClient.Options(
+                                        Duration.ofSeconds(20), Duration.ofSeconds(20), 1 << 20)),
+                        () -> TestCluster.FIRST,
+                        folder.resolve("cursors"),
+                        new ShipOptions(
+                                64,
+                                1 << 20,
+                                soon,
+                                soon,
+                                Duration.ofSeconds(20),
+                                soon,
+                                soon,
+                                soon,
+                                Duration.ofMinutes(5)),
+                        InstantSource.system(),
+                        System::nanoTime);
+        open.add(shipper);
+        shipper.expect(() -> Shipping.unprotected(cluster.state(), storage, site));
+        shipper.owes(() -> Shipping.claims(cluster.state(), site));
+        Instant now = Instant.ofEpochSecond(cluster.now() / 1_000_000);
+        shipper.afterRevocation(() -> !Shipping.revokedLately(cluster.state(), now).isEmpty());
+        return shipper.start();
+    }
+
+    private Scrub scrub(CollectedStore store, Endpoint storage, Site site) {
+        Mender.Other far =
+                (ids, sink) -> {
+                    for (ChunkId id : ids) {
+                        sink.accept(other.read(id));
+                    }
+                };
+        ClientBudgets budgets =
+                new ClientBudgets(
+                        StorageLimits.DEFAULT,
+                        resource -> FreeSpace.of(store.usage(), resource),
+                        System::nanoTime,
+                        Instant.EPOCH);
+        Scrub scrub =
+                new Scrub(
+                        store,
+                        new Mender(
+                                store,
+                                far,
+                                piece -> budgets.of(piece.record().client().toString())),
+                        () -> StoreCare.proven(cluster.state(), storage, site),
+                        folder.resolve("marks"),
+                        new Scrub.Options(
+                                Duration.ofDays(30),
+                                1 << 30,
+                                Duration.ofMillis(20),
+                                Duration.ofMillis(200),
+                                true),
+                        InstantSource.system());
+        PieceWords words = new PieceWords(_ -> new Catalogs<>(List.of(), Map.of(), 0));
+        scrub.excuses(() -> words.unendable(cluster.state(), Instant.now()));
+        open.add(scrub);
+        return scrub.start();
+    }
+
+    /** On what seems to be a disk of 20 MB. */
+    private CollectedStore small() throws Exception {
+        FolderChunkStore real =
+                FolderChunkStore.open(
+                        folder.resolve("store"), new FolderChunkStore.Options(1 << 20));
+        open.add(real);
+        AtomicLong used = new AtomicLong();
+        return (CollectedStore)
+                Proxy.newProxyInstance(
+                        getClass().getClassLoader(),
+                        new Class<?>[] {CollectedStore.class},
+                        (_, method, arguments) -> {
+                            if (method.getName().equals("usage")) {
+                                return new ChunkStore.Usage(
+                                        0,
+                                        used.get(),
+                                        1,
+                                        20_000_000 - used.get(),
+                                        20_000_000,
+                                        1 << 20);
+                            }
+                            try {
+                                Object result = method.invoke(real, arguments);
+                                if (method.getName().equals("append") && result.equals(true)) {
+                                    used.addAndGet((int) arguments[3]);
+                                }
+                                return result;
+                            } catch (InvocationTargetException e) {
+                                throw e.getCause();
+                            }
+                        });
+    }
+
+    private static void within(int seconds, Callable<Boolean> what) throws Exception {
+        for (int i = 0; i < seconds * 20 && !what.call(); i++) {
+            Thread.sleep(50);
+        }
+    }
+
+    private Optional<String> failbackLacks(ChunkStore home) throws Exception {
+        Set<ChunkId> missing = new HashSet<>();
+        for (CatalogRow row : rows) {
+            if (!home.holds(row.header())) {
+                missing.add(row.header());
+            }
+        }
+        return StorageMoves.lacks(cluster.state(), rows, missing, Site.LOCAL);
+    }
+
+    /** The runbook "A storage is lost". While DR's store serves, the Protector marks each piece at once. Half of the new disk is needed for what lies behind his flood. */
+    @Test
+    void aNewStoreGetsOthersBackupsBehindARevokedClients() throws Exception {
+        cluster.markProtected(backUp(TestCluster.NONCRIT, 1, 5, other));
+        cluster.apply(new Command.StorageFailover(HOME, Site.DR, List.of(), "ada", "disk died"));
+        cluster.markProtected(backUp(TestCluster.CRIT, 2, 1_500, other));
+        cluster.markProtected(backUp(TestCluster.NONCRIT, 3, 500, other));
+        cluster.apply(cluster.revocation(TestCluster.CRIT));
+        CollectedStore home = small();
+        scrub(home, HOME, Site.LOCAL);
+        Shipper shipper = shipTo(home, HOME, Site.LOCAL);
+
+        within(40, () -> failbackLacks(home).isEmpty());
+        assertThat(failbackLacks(home))
+                .as("%s; free %d", shipper.status().lastError(), home.usage().freeBytes())
+                .isEmpty();
+    }
+
+    /** DR's disk dies while the log waits behind a flood that DR has never taken, and that others had overtaken. */
+    @Test
+    void soDoesANewStoreAtDr() throws Exception {
+        backUp(TestCluster.CRIT, 1, 1_500, other);
+        cluster.markProtected(backUp(TestCluster.NONCRIT, 2, 5, other));
+        cluster.apply(cluster.revocation(TestCluster.CRIT));
+        Endpoint atDr = cluster.lookup().at(HOME, Site.DR).orElseThrow();
+        CollectedStore dr = small();
+        Scrub scrub = scrub(dr, atDr, Site.DR);
+        Shipper shipper = shipTo(dr, atDr, Site.DR);
+
+        within(40, () -> dr.holds(rows.getLast().header()));
+        assertThat(dr.holds(rows.getLast().header()))
+                .as(
+                        "%s; %s; free %d",
+                        shipper.status().lastError(),
+                        StoreCare.sentences(scrub.report()),
+                        dr.usage().freeBytes())
+                .isTrue();
+    }
+
+    /** The new store has room for all, and the line would be his for days. */
+    @Test
+    void aFloodThatFitsComesLastOnceHeIsRevoked() throws Exception {
+        backUp(TestCluster.CRIT, 1, 1_800, other);
+        cluster.markProtected(backUp(TestCluster.NONCRIT, 2, 5, other));
+        cluster.apply(cluster.revocation(TestCluster.CRIT));
+        MemoryChunkStore dr = new MemoryChunkStore(UUID.randomUUID());
+        shipTo(dr, cluster.lookup().at(HOME, Site.DR).orElseThrow(), Site.DR);
+
+        within(40, () -> dr.inventory().size() == other.inventory().size());
+        assertThat(dr.inventory()).hasSameSizeAs(other.inventory());
+        assertThat(dr.inventory().subList(0, 7))
+                .extracting(ChunkStore.Tailed::id)
+                .contains(rows.getLast().header());
+    }
+
+    /** He is not revoked, and his flood was protected at the store that has died. */
+    @Test
+    void aSmallerStoreIsSharedOut() throws Exception {
+        cluster.markProtected(backUp(TestCluster.CRIT, 1, 1_500, other));
+        cluster.markProtected(backUp(TestCluster.NONCRIT, 2, 100, other));
+        CollectedStore dr = small();
+        Shipper shipper = shipTo(dr, cluster.lookup().at(HOME, Site.DR).orElseThrow(), Site.DR);
+
+        within(
+                40,
+                () ->
+                        shipper.status().lastError().contains("No space left")
+                                && dr.holds(rows.getLast().header()));
+        assertThat(dr.holds(rows.getLast().header())).isTrue();
+        assertThat(shipper.status().lastError()).contains("No space left");
+    }
+
+    /** Nobody can end it, so else no backup of anybody would be shown as protected. */
+    @Test
+    void aRevokedClientsHeldPieceWithoutRoomIsNoDamage() throws Exception {
+        CollectedStore dr = small();
+        cluster.markProtected(backUp(TestCluster.NONCRIT, 1, 5, other, dr));
+        Scrub scrub = scrub(dr, cluster.lookup().at(HOME, Site.DR).orElseThrow(), Site.DR);
+        within(60, () -> scrub.report().through().isAfter(Instant.EPOCH));
+        cluster.markProtected(backUp(TestCluster.CRIT, 2, 1_500, other));
+        cluster.apply(
+                new Command.HoldAdd(
+                        new UUID(7, 7),
+                        Optional.empty(),
+                        Optional.of(TestCluster.CRIT),
+                        "ada",
+                        "a case"));
+        within(60, () -> scrub.report().noRoom().isPresent());
+        assertThat(scrub.report().isHurt()).isTrue();
+
+        cluster.apply(cluster.revocation(TestCluster.CRIT));
+
+        within(60, () -> !scrub.report().isHurt());
+        assertThat(scrub.report().isHurt()).isFalse();
+        assertThat(StoreCare.notes(scrub))
+                .singleElement()
+                .asString()
+                .contains("of client crit", "a hold");
+    }
+
+    /** The store was level once: it was only away, or the new one has caught up before he begins. */
+    @Test
+    void theScrubLeavesTheRoomThatTheNodeNeeds() throws Exception {
+        CollectedStore home = small();
+        cluster.markProtected(backUp(TestCluster.NONCRIT, 1, 5, other, home));
+        Scrub scrub = scrub(home, HOME, Site.LOCAL);
+        within(60, () -> scrub.report().through().isAfter(Instant.EPOCH));
+        cluster.apply(new Command.StorageFailover(HOME, Site.DR, List.of(), "ada", "away"));
+        cluster.markProtected(backUp(TestCluster.CRIT, 2, 1_500, other));
+
+        cluster.markProtected(backUp(TestCluster.NONCRIT, 3, 5, other));
+
+        within(
+                60,
+                () -> scrub.report().noRoom().isPresent() && home.holds(rows.getLast().header()));
+        assertThat(home.usage().freeBytes()).isGreaterThan(home.usage().reservedBytes());
+        assertThat(StoreCare.sentences(scrub.report()))
+                .singleElement()
+                .asString()
+                .contains("no room", "of client crit");
+        cluster.apply(cluster.revocation(TestCluster.CRIT));
+        within(60, () -> !scrub.report().isHurt());
+        assertThat(failbackLacks(home)).isEmpty();
+        assertThat(scrub.report().isHurt()).isFalse();
+    }
+}

@@ -1,0 +1,50 @@
+package io.holdfast.node.rest;
+
+import io.holdfast.transport.tls.PeerIdentity;
+import io.holdfast.transport.tls.TlsMaterial;
+import io.micronaut.context.annotation.Replaces;
+import io.micronaut.http.server.netty.ssl.CertificateProvidedSslBuilder;
+import io.micronaut.http.server.netty.ssl.ServerSslBuilder;
+import io.micronaut.http.ssl.ServerSslConfiguration;
+import io.netty.handler.ssl.ClientAuth;
+import io.netty.handler.ssl.SslContext;
+import io.netty.handler.ssl.SslContextBuilder;
+import jakarta.inject.Singleton;
+import java.util.Optional;
+import javax.net.ssl.SSLException;
+
+/**
+ * The TLS of the server: the node's own key from memory, and clients of the same cluster whose
+ * certificate is valid now. A rehearsal is refused here; other roles are judged by
+ * {@link Connections}, once they have proven their keys.
+ */
+@Singleton
+@Replaces(CertificateProvidedSslBuilder.class)
+final class MutualTls implements ServerSslBuilder {
+    private final ServerSslConfiguration configuration;
+    private final TlsMaterial tls;
+
+    MutualTls(ServerSslConfiguration configuration, TlsMaterial tls) {
+        this.configuration = configuration;
+        this.tls = tls;
+    }
+
+    @Override
+    public ServerSslConfiguration getSslConfiguration() {
+        return configuration;
+    }
+
+    @Override
+    public Optional<SslContext> build() {
+        try {
+            return Optional.of(
+                    SslContextBuilder.forServer(tls.keyManager())
+                            .trustManager(tls.trustManager(PeerIdentity.PRODUCTION))
+                            .clientAuth(ClientAuth.REQUIRE)
+                            .protocols("TLSv1.3")
+                            .build());
+        } catch (SSLException e) {
+            throw new IllegalStateException("Cannot use the key of " + tls.identity(), e);
+        }
+    }
+}

@@ -1,0 +1,194 @@
+package io.holdfast.node.rest;
+
+import io.holdfast.common.Alarms;
+import io.holdfast.common.Listening;
+import io.holdfast.node.api.Apis;
+import io.holdfast.node.api.Audit;
+import io.holdfast.node.api.Caller;
+import io.holdfast.node.api.CoreApi;
+import io.holdfast.node.api.NodeApi;
+import io.holdfast.node.config.NodeConfig;
+import io.holdfast.transport.tls.TlsMaterial;
+import io.holdfast.web.http.Allowance;
+import io.holdfast.web.http.Turns;
+import io.micronaut.context.ApplicationContext;
+import io.micronaut.context.exceptions.BeanInstantiationException;
+import io.micronaut.http.HttpMethod;
+import io.micronaut.http.server.exceptions.ServerStartupException;
+import io.micronaut.runtime.server.EmbeddedServer;
+import io.micronaut.web.router.Router;
+import io.swagger.v3.oas.annotations.OpenAPIDefinition;
+import io.swagger.v3.oas.annotations.info.Info;
+import java.io.IOException;
+import java.time.Duration;
+import java.time.InstantSource;
+import java.util.Map;
+import java.util.Optional;
+import java.util.SortedSet;
+import java.util.TreeSet;
+import java.util.stream.Collectors;
+
+/**
+ * The HTTPS server of a node's REST API. Requests run on virtual threads and may block. Its Micronaut
+ * context is its own: nothing else of the process is wired by it.
+ */
+@OpenAPIDefinition(
+        info =
+                @Info(
+                        title = "holdfast",
+                        version = "v1",
+                        description =
+                                "A disaster-recovery-first backup cluster. Mutual TLS: the client's"
+                                        + " certificate carries the role operator or node. Who is asked"
+                                        + " to change something and does not lead sends it on only when"
+                                        + " the operator has signed it, as the holdfast command does."
+                                        + " What is changed is answered with its level, PROTECTED or"
+                                        + " UNPROTECTED with rpoAtRisk. Errors are ErrorView; 409"
+                                        + " refused by mode or epoch, 504 outcome unknown, 503"
+                                        + " certainly not done, try later."))
+public final class RestServer implements AutoCloseable {
+    /** Property that the beans of this package require. */
+    static final String ENABLED = "holdfast.rest";
+
+    /** How long a call waits for its turn: less than a client does for the answer. */
+    private static final Duration TURN = Duration.ofSeconds(20);
+
+    /** A listing of another client's piece has a grant in its address. */
+    private static final int MAX_LINE_BYTES = 16 << 10;
+
+    private final ApplicationContext context;
+    private final EmbeddedServer server;
+
+    private RestServer(ApplicationContext context, EmbeddedServer server) {
+        this.context = context;
+        this.server = server;
+    }
+
+    /**
+     * Starts the server at the configured host and port.
+     *
+     * @param tls of role {@code node}
+     * @param alarms told of requests that no honest program makes
+     * @param audit told of requests that are refused before they become a call
+     * @throws IOException when the port is taken or the host is not an address of this machine
+     */
+    public static RestServer start(
+            NodeConfig config,
+            TlsMaterial tls,
+            NodeApi api,
+            Alarms alarms,
+            Audit audit,
+            Portals portals)
+            throws IOException {
+        return start(
+                Listening.host(config.listen().host()),
+                config.listen().rest(),
+                tls,
+                api,
+                alarms,
+                audit,
+                InstantSource.system(),
+                portals);
+    }
+
+    /** Starts the server; port 0 means any free port. {@code clock} checks the time of operators' signatures. */
+    public static RestServer start(
+            String host,
+            int port,
+            TlsMaterial tls,
+            CoreApi api,
+            Alarms alarms,
+            Audit audit,
+            InstantSource clock,
+            Portals portals)
+            throws IOException {
+        ApplicationContext context =
+                ApplicationContext.builder()
+                        .deduceEnvironment(false)
+                        .banner(false)
+                        .singletons(
+                                inTurns(Apis.of(api)),
+                                tls,
+                                alarms,
+                                audit,
+                                portals,
+                                new SignatureCheck(tls, clock))
+                        .properties(
+                                Map.ofEntries(
+                                        Map.entry(ENABLED, true),
+                                        Map.entry("micronaut.server.host", host),
+                                        Map.entry("micronaut.server.ssl.enabled", true),
+                                        Map.entry(
+                                                "micronaut.server.ssl.port", port == 0 ? -1 : port),
+                                        Map.entry(
+                                                "micronaut.server.max-request-size",
+                                                Allowance.LARGEST),
+                                        Map.entry(
+                                                "micronaut.server.netty.max-initial-line-length",
+                                                MAX_LINE_BYTES),
+                                        Map.entry("micronaut.server.idle-timeout", "30m"),
+                                        Map.entry("micronaut.server.read-idle-timeout", "30m"),
+                                        Map.entry("micronaut.server.write-idle-timeout", "30m"),
+                                        Map.entry("micronaut.server.server-header", "holdfast"),
+                                        Map.entry("jackson.serialization-inclusion", "NON_NULL"),
+                                        Map.entry("endpoints.all.enabled", false)))
+                        .build();
+        try {
+            context.start();
+            EmbeddedServer server = context.getBean(EmbeddedServer.class);
+            server.start();
+            return new RestServer(context, server);
+        } catch (ServerStartupException | BeanInstantiationException e) {
+            context.close();
+            Throwable cause = e;
+            while (cause.getCause() != null) {
+                cause = cause.getCause();
+            }
+            throw new IOException(
+                    "The REST API cannot listen at "
+                            + host
+                            + ":"
+                            + port
+                            + ": "
+                            + cause.getMessage()
+                            + ". Stop what holds the port, or change listen.rest in node.yml",
+                    e);
+        }
+    }
+
+    /** Who is no administrator has few calls answered at once. */
+    private static NodeApi inTurns(NodeApi api) {
+        Turns turns = new Turns(TURN);
+        return Apis.answering(call -> {
+            Optional<Caller> person =
+                    Caller.current().filter(c -> !c.isNode() && !c.rights().isAdministrator());
+            if (person.isEmpty()) {
+                return call.on(api);
+            }
+            try (var _ = turns.take(person.get().id())) {
+                return call.on(api);
+            }
+        });
+    }
+
+    /** The port that it listens at. */
+    public int port() {
+        return server.getPort();
+    }
+
+    /** What it serves, as in {@code GET /api/v1/jobs/{id}}; sorted. */
+    SortedSet<String> routes() {
+        return context.getBean(Router.class)
+                .uriRoutes()
+                .filter(route -> route.getHttpMethod() != HttpMethod.HEAD)
+                .map(route -> route.getHttpMethodName() + " " + route.getUriMatchTemplate())
+                .collect(Collectors.toCollection(TreeSet::new));
+    }
+
+    /** Answers what it has, then stops. */
+    @Override
+    public void close() {
+        server.stop();
+        context.close();
+    }
+}

@@ -1,0 +1,241 @@
+package io.holdfast.node.signin;
+
+import com.google.common.base.Ascii;
+import com.nimbusds.oauth2.sdk.AuthorizationCode;
+import com.nimbusds.oauth2.sdk.AuthorizationCodeGrant;
+import com.nimbusds.oauth2.sdk.ResponseType;
+import com.nimbusds.oauth2.sdk.Scope;
+import com.nimbusds.oauth2.sdk.TokenRequest;
+import com.nimbusds.oauth2.sdk.auth.ClientSecretBasic;
+import com.nimbusds.oauth2.sdk.auth.Secret;
+import com.nimbusds.oauth2.sdk.id.ClientID;
+import com.nimbusds.oauth2.sdk.id.State;
+import com.nimbusds.oauth2.sdk.pkce.CodeChallengeMethod;
+import com.nimbusds.oauth2.sdk.pkce.CodeVerifier;
+import com.nimbusds.openid.connect.sdk.AuthenticationRequest;
+import com.nimbusds.openid.connect.sdk.Nonce;
+import io.holdfast.node.init.Account;
+import io.holdfast.node.init.Seal;
+import io.holdfast.node.init.SignOn;
+import io.holdfast.standard.FormatException;
+import io.holdfast.standard.Json;
+import io.holdfast.standard.JsonView;
+import io.holdfast.web.page.Denied;
+import java.io.IOException;
+import java.net.InetAddress;
+import java.net.URI;
+import java.time.Duration;
+import java.util.Optional;
+import java.util.concurrent.Semaphore;
+
+/**
+ * Signs people in by OpenID Connect: the code flow with PKCE, state and nonce. The provider is asked only while somebody does that, and nothing of
+ * it is kept, so nothing else depends on it. Thread-safe; blocks.
+ */
+public final class SingleSignOn {
+    /** For how long somebody may be at the provider. */
+    public static final Duration AWAY = Duration.ofMinutes(15);
+
+    private static final String TRIP = "trip to ";
+    private static final int AT_ONCE = 8;
+    private static final int FREE_CALLS = 60;
+    private static final int LONGEST_BACK = 1_000;
+
+    private final SignIns signIns;
+    private final OpenSessions sessions;
+    private final Semaphore calls = new Semaphore(AT_ONCE);
+    private final Tries tries = new Tries(FREE_CALLS);
+
+    /** Where the browser goes, and the cookie that it has to come back with. */
+    public record Departure(String address, String trip) {}
+
+    /** Who came back, and to which page. */
+    public record Arrival(SignIns.In in, String back) {}
+
+    private interface Talk<T> {
+        T with(ProviderLine line, JsonView discovered) throws IOException;
+    }
+
+    /** That of a node. */
+    public SingleSignOn(SignIns signIns) {
+        this.signIns = signIns;
+        this.sessions = signIns.sessions;
+    }
+
+    /** The provider's host, if there is one. */
+    public Optional<String> host() {
+        return sessions.register
+                .signOn(signIns.atPortal)
+                .map(provider -> SignOn.address(provider.issuer()).getHost());
+    }
+
+    private SignOn provider() throws Denied {
+        return sessions.register
+                .signOn(signIns.atPortal)
+                .filter(own ->
+                        !signIns.atPortal
+                                || sessions.register
+                                        .signOn(false)
+                                        .filter(own::isSameClient)
+                                        .isEmpty())
+                .orElseThrow(() -> new Denied("This cluster has no single sign-on."));
+    }
+
+    /** @param console {@code https://HOST:PORT}, as the browser knows it; the provider checks that */
+    public Departure leave(String console, String back, InetAddress from) throws Denied {
+        SignOn provider = provider();
+        Seal verifier = Seal.random(sessions.notes.random());
+        URI at =
+                talk(
+                        provider,
+                        from,
+                        (_, discovered) -> request(provider, console, verifier, discovered));
+        return new Departure(
+                at.toASCIIString(),
+                sessions.notes.write(
+                        TRIP + provider.binding(),
+                        AWAY,
+                        verifier.print(),
+                        console,
+                        back.length() > LONGEST_BACK ? "" : back));
+    }
+
+    private static URI request(
+            SignOn provider, String console, Seal verifier, JsonView discovered) {
+        Scope scope = new Scope("openid", "profile", "email");
+        ClientID client = new ClientID(provider.client());
+        URI redirect = URI.create(console + SignOn.WAY_BACK);
+        return new AuthenticationRequest.Builder(ResponseType.CODE, scope, client, redirect)
+                .endpointURI(SignOn.address(discovered.string("authorization_endpoint")))
+                .state(new State(verifier.mark("state")))
+                .nonce(new Nonce(verifier.mark("nonce")))
+                .codeChallenge(new CodeVerifier(verifier.print()), CodeChallengeMethod.S256)
+                .build()
+                .toURI();
+    }
+
+    /** Judges what a browser brings back. */
+    public Arrival arrive(String trip, String state, String code, InetAddress from) throws Denied {
+        Optional<Account> account = Optional.empty();
+        try {
+            SignOn provider = provider();
+            Notes.Note note =
+                    sessions.notes
+                            .read(TRIP + provider.binding(), trip)
+                            .filter(n -> verifier(n).mark("state").equals(state))
+                            .orElseThrow(() ->
+                                    new Denied(
+                                            "That sign-in took too long, or was begun in another browser. Try again."));
+            if (code.isBlank()) {
+                throw new Denied("The provider has not let you in.");
+            }
+            IdToken token =
+                    talk(
+                            provider,
+                            from,
+                            (line, discovered) -> redeem(provider, note, code, line, discovered));
+            account =
+                    sessions.register.everybody().stream()
+                            .filter(a ->
+                                    isOf(a, token, provider) && a.isOwner() == signIns.atPortal)
+                            .findFirst();
+            Account own =
+                    account.orElseThrow(() ->
+                            new Denied(
+                                    "The provider knows you as "
+                                            + token.who()
+                                            + ", who is no user here. Ask an administrator to add you."));
+            Seal opener =
+                    provider.opener(own, token.key(), sessions.nodesKey)
+                            .orElseThrow(() ->
+                                    new Denied(
+                                            "Your account was made for another provider, or that has not sent its key. Ask for: holdfast user set "
+                                                    + own.name()
+                                                    + " --sso WHO"));
+            tries.forget(Throttle.source(from));
+            return new Arrival(
+                    signIns.admit(own, opener, "single sign-on as " + token.who()), note.word(2));
+        } catch (Denied e) {
+            throw signIns.refused(account, e);
+        }
+    }
+
+    private static Seal verifier(Notes.Note trip) {
+        return Seal.parse(trip.word(0)).orElseThrow();
+    }
+
+    private static boolean isOf(Account account, IdToken token, SignOn provider) {
+        String who = account.field(Account.DETAIL);
+        return account.way().needsProvider()
+                && (provider.ignoresCase()
+                        ? Ascii.equalsIgnoreCase(who, token.who())
+                        : who.equals(token.who()));
+    }
+
+    private IdToken redeem(
+            SignOn provider, Notes.Note trip, String code, ProviderLine line, JsonView discovered)
+            throws IOException {
+        URI endpoint = SignOn.address(discovered.string("token_endpoint"));
+        ClientID client = new ClientID(provider.client());
+        var grant =
+                new AuthorizationCodeGrant(
+                        new AuthorizationCode(code),
+                        URI.create(trip.word(1) + SignOn.WAY_BACK),
+                        new CodeVerifier(trip.word(0)));
+        TokenRequest request =
+                provider.openSecret(sessions.nodesKey)
+                        .map(secret -> new ClientSecretBasic(client, new Secret(secret)))
+                        .map(basic -> new TokenRequest.Builder(endpoint, basic, grant))
+                        .orElseGet(() -> new TokenRequest.Builder(endpoint, client, grant))
+                        .build();
+        JsonView tokens = Json.parse(line.post(request.toHTTPRequest())).view();
+        return IdToken.check(
+                tokens.string("id_token"),
+                line.get(discovered.string("jwks_uri")),
+                provider,
+                verifier(trip).mark("nonce"),
+                sessions.notes.clock().instant(),
+                () ->
+                        discovered.has("userinfo_endpoint")
+                                ? Optional.of(
+                                        line.get(
+                                                discovered.string("userinfo_endpoint"),
+                                                tokens.string("access_token")))
+                                : Optional.empty());
+    }
+
+    /** Strangers can cause this, so it is bounded: for each of them, and for all. */
+    private <T> T talk(SignOn provider, InetAddress from, Talk<T> talk) throws Denied {
+        var _ = tries.begin(Throttle.source(from), sessions.notes.clock().instant());
+        if (!calls.tryAcquire()) {
+            throw new Denied(
+                    "Too many wait for the provider. Try again, or sign in with a password.", true);
+        }
+        try (ProviderLine line = new ProviderLine(provider)) {
+            JsonView discovered =
+                    Json.parse(
+                                    line.get(
+                                            provider.issuer().replaceFirst("/$", "")
+                                                    + "/.well-known/openid-configuration"))
+                            .view();
+            if (!discovered.string("issuer").equals(provider.issuer())) {
+                throw new IOException(
+                        "it calls itself " + Ascii.truncate(discovered.string("issuer"), 200, "…"));
+            }
+            return talk.with(line, discovered);
+        } catch (IOException | IllegalArgumentException e) {
+            String why =
+                    e instanceof FormatException wrong
+                            ? "its answer lacks " + wrong.expected()
+                            : e.getMessage();
+            throw new Denied(
+                    "Single sign-on at "
+                            + provider.issuer()
+                            + " has failed: "
+                            + why
+                            + ". Users with a password can sign in all the same.");
+        } finally {
+            calls.release();
+        }
+    }
+}

@@ -1,0 +1,254 @@
+package io.holdfast.storage.service;
+
+import com.google.common.collect.Maps;
+import io.holdfast.agent.proto.v1.ErrorDetail;
+import io.holdfast.chunk.Mender;
+import io.holdfast.transport.wire.Errors;
+import java.io.IOException;
+import java.util.EnumMap;
+import java.util.HashMap;
+import java.util.Locale;
+import java.util.Map;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.locks.Lock;
+import java.util.concurrent.locks.ReentrantLock;
+
+/**
+ * What one client may take of a storage, in all its sessions: a quarter of each {@link Resource}, and space by the rule of
+ * {@link FreeSpace}. Nodes and storages have a budget, too, which ends only where the storage's own limit does. See ADR 35.
+ *
+ * <p>Call {@link #tryAcquire} before a resource is used, or {@link #charge} where the amount is known only afterwards, and
+ * {@link #release} when the use ends. Space is not released, but forgotten after {@value DailyCounts#DAYS} days; server time comes
+ * back by itself. Thread-safe.
+ */
+public final class ClientBudget implements Mender.Budget {
+    /** What is budgeted. */
+    public enum Resource {
+        /** Bytes sent to be stored, new or not. */
+        STORED_BYTES("space"),
+        /** Frames sent to be stored, new or not. */
+        INDEX_ENTRIES("space in the index"),
+        SESSIONS("sessions"),
+        WRITE_STREAMS("write streams"),
+        READ_STREAMS("read streams"),
+        /** Calls that are no streams. */
+        CALLS("calls"),
+        /** Bytes of heap for what sessions know of the store. */
+        MEMORY("memory"),
+        /** Bytes that are written and not yet fsynced; every other client's fsync waits for them. */
+        UNSYNCED_BYTES("write buffer"),
+        /** Nanoseconds of lookups, commits and reads of manifests. */
+        SERVER_TIME("server time");
+
+        private final String words;
+
+        Resource(String words) {
+            this.words = words;
+        }
+
+        /** Its name in metrics and files. */
+        public String label() {
+            return name().toLowerCase(Locale.ROOT);
+        }
+
+        boolean isSpace() {
+            return this == STORED_BYTES || this == INDEX_ENTRIES;
+        }
+    }
+
+    /** Work that may read millions of nodes, of which a client has one of each kind under way. */
+    enum Exclusive {
+        WALK,
+        POOL_COMMIT,
+        POOL_READ,
+        /** Any call, while the client has no server time left. */
+        THROTTLED_CALL
+    }
+
+    /** In a {@link BudgetFile}, the name of {@link #sent}. */
+    static final String SENT = "client";
+
+    private final ClientBudgets all;
+    private final boolean client;
+    private final Map<Resource, Long> used = new EnumMap<>(Resource.class);
+    private final Map<Exclusive, Lock> locks = new EnumMap<>(Exclusive.class);
+
+    /** All bytes sent, under {@link #SENT}; and under the label of a space, what was taken of its last tenth. */
+    private final Map<String, DailyCounts> history = new HashMap<>();
+
+    private long timeRefilledAt;
+    private long nextAlarmAt;
+
+    /** @param client false for a node or a storage */
+    ClientBudget(ClientBudgets all, boolean client) {
+        this.all = all;
+        this.client = client;
+        this.timeRefilledAt = all.now();
+    }
+
+    boolean isClient() {
+        return client;
+    }
+
+    /** Whether {@link #tryAcquire} would succeed as far as this budget goes. Takes nothing, and counts no refusal. */
+    public boolean allows(Resource resource, long amount) {
+        if (resource.isSpace()) {
+            return all.space(resource).admits(amount, sum(resource.label(), DailyCounts.DAYS));
+        }
+        return used(resource) + amount <= limit(resource);
+    }
+
+    /** Takes an amount, unless that exceeds this budget or the storage's own limit. A refusal counts in the metric. */
+    public boolean tryAcquire(Resource resource, long amount) {
+        boolean acquired =
+                resource.isSpace()
+                        ? tryTake(resource, all.space(resource), amount)
+                        : tryHold(resource, amount);
+        if (!acquired) {
+            all.countRefusal(resource);
+        }
+        return acquired;
+    }
+
+    private synchronized boolean tryTake(Resource resource, FreeSpace space, long amount) {
+        if (!space.admits(amount, sum(resource.label(), DailyCounts.DAYS))) {
+            return false;
+        }
+        add(resource.label(), space.inLastTenth(amount));
+        add(SENT, resource == Resource.STORED_BYTES ? amount : 0);
+        return true;
+    }
+
+    private synchronized boolean tryHold(Resource resource, long amount) {
+        if (!allows(resource, amount) || !all.tryAdd(resource, amount, client)) {
+            return false;
+        }
+        used.merge(resource, amount, Long::sum);
+        return true;
+    }
+
+    /** As {@link #tryAcquire}. @throws StatusRuntimeException FULL for space, else UNAVAILABLE */
+    void acquire(Resource resource, long amount) {
+        if (!tryAcquire(resource, amount)) {
+            throw resource.isSpace()
+                    ? Errors.status(
+                            ErrorDetail.Code.FULL, refusal(resource), "See: holdfast status", null)
+                    : Errors.status(
+                            ErrorDetail.Code.UNAVAILABLE,
+                            refusal(resource),
+                            "Try again when other jobs have ended",
+                            null);
+        }
+    }
+
+    /** The one sentence of every refusal. */
+    String refusal(Resource resource) {
+        String rule =
+                switch (resource) {
+                    case STORED_BYTES ->
+                            "in the last tenth of a disk, a client may take half of what is free. Enlarge the disk or expire backups; what it has sent stops counting after 14 days";
+                    case INDEX_ENTRIES ->
+                            "in the last tenth of the index, a client may take half of what is free. A server with more memory (-Xmx) has a larger index";
+                    case MEMORY ->
+                            "a client may take %d bytes. A server with more memory (-Xmx) allows more"
+                                    .formatted(limit(resource));
+                    case SERVER_TIME ->
+                            "a client may take five minutes, and from then on a quarter of the time";
+                    case SESSIONS, WRITE_STREAMS, READ_STREAMS, CALLS, UNSYNCED_BYTES ->
+                            "it may have %d of the storage's %d"
+                                    .formatted(limit(resource), all.limits.total(resource));
+                };
+        return "No %s left for this %s at the storage: %s"
+                .formatted(resource.words, client ? "client" : "node", rule);
+    }
+
+    /** Takes an amount that is in use already, also beyond the budget. Not for space. */
+    synchronized void charge(Resource resource, long amount) {
+        long now = used(resource) + amount;
+        // Without a bound on the debt, an hour of parallel calls would throttle a client for days.
+        used.put(
+                resource,
+                resource == Resource.SERVER_TIME
+                        ? Math.clamp(now, 0, limit(resource) / 5 * 6)
+                        : now);
+        all.add(resource, amount, client);
+    }
+
+    /** Gives back what was acquired or charged. Not for space. */
+    void release(Resource resource, long amount) {
+        charge(resource, -amount);
+    }
+
+    /** Takes the index entries and the bytes of some frames. */
+    @Override
+    public boolean tryStore(int frames, long bytes) {
+        return tryAcquire(Resource.INDEX_ENTRIES, frames)
+                && tryAcquire(Resource.STORED_BYTES, bytes);
+    }
+
+    synchronized long used(Resource resource) {
+        if (resource == Resource.SERVER_TIME) {
+            long now = all.now();
+            long refill = (now - timeRefilledAt) / all.limits.clients();
+            used.computeIfPresent(resource, (_, nanos) -> Math.max(0, nanos - refill));
+            timeRefilledAt = now;
+        }
+        return used.getOrDefault(resource, 0L);
+    }
+
+    long limit(Resource resource) {
+        return client ? all.limits.perClient(resource) : all.limits.total(resource);
+    }
+
+    /** True at most once in five minutes, so that a client at its limit does not fill the log. */
+    synchronized boolean isAlarmDue() {
+        boolean due = all.now() >= nextAlarmAt;
+        nextAlarmAt = due ? all.now() + TimeUnit.MINUTES.toNanos(5) : nextAlarmAt;
+        return due;
+    }
+
+    /** The lock to hold during such work. Nodes and storages wait for nobody. */
+    synchronized Lock lock(Exclusive work) {
+        return client
+                ? locks.computeIfAbsent(work, _ -> new ReentrantLock(true))
+                : new ReentrantLock();
+    }
+
+    /** Runs a call while holding that lock. */
+    <B> B exclusively(Exclusive work, StorageService.Call<B> call) throws IOException {
+        Lock lock = lock(work);
+        lock.lock();
+        try {
+            return call.answer();
+        } finally {
+            lock.unlock();
+        }
+    }
+
+    /** Bytes sent within the newest days, today among them. */
+    long sent(int days) {
+        return sum(SENT, days);
+    }
+
+    private synchronized long sum(String name, int days) {
+        DailyCounts counts = history.get(name);
+        return counts == null ? 0 : counts.sum(all.now(), days);
+    }
+
+    private void add(String name, long amount) {
+        if (amount > 0) {
+            history.computeIfAbsent(name, _ -> new DailyCounts(all.now())).add(all.now(), amount);
+        }
+    }
+
+    /** The counts that outlive a restart, by name. */
+    synchronized Map<String, long[]> saved() {
+        history.values().removeIf(counts -> counts.sum(all.now(), DailyCounts.DAYS) == 0);
+        return Map.copyOf(Maps.transformValues(history, DailyCounts::saved));
+    }
+
+    /** Takes in one of the {@link #saved} counts. */
+    synchronized void restore(String name, long[] saved) {
+        history.put(name, new DailyCounts(all.now(), saved));
+    }
+}

@@ -1,0 +1,165 @@
+package io.holdfast.storage.service;
+
+import com.google.common.collect.Maps;
+import io.holdfast.storage.service.ClientBudget.Resource;
+import io.holdfast.transport.tls.PeerIdentity;
+import java.time.Instant;
+import java.time.temporal.ChronoUnit;
+import java.util.Comparator;
+import java.util.EnumMap;
+import java.util.List;
+import java.util.Map;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.TimeUnit;
+import java.util.function.Function;
+import java.util.function.LongSupplier;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
+
+/** The {@link ClientBudget}s of one storage, their totals, and what {@code status} and the metrics say of them. Thread-safe. */
+public final class ClientBudgets {
+    /** So many of the clients that have sent most are reported. */
+    public static final int NAMED = 3;
+
+    /** Today and the day before. */
+    private static final int LATELY_DAYS = 2;
+
+    /**
+     * What a client has sent.
+     *
+     * @param bytes within two weeks
+     * @param lately those of them within two days
+     */
+    public record Sender(String client, long bytes, long lately) {}
+
+    private record Refusal(long at, long freeBytes) {}
+
+    final StorageLimits limits;
+    private final Function<Resource, FreeSpace> spaces;
+    private final LongSupplier nanoClock;
+
+    /** From that clock to nanoseconds since 1970, which mean the same to the next process. */
+    private final long offset;
+
+    private final Map<String, ClientBudget> clients = new ConcurrentHashMap<>();
+    private final Map<PeerIdentity, ClientBudget> nodes = new ConcurrentHashMap<>();
+    private final Map<Resource, Long> held = new EnumMap<>(Resource.class);
+    private final Map<Resource, Long> refusals = new EnumMap<>(Resource.class);
+    private long clientSessions;
+    private volatile @Nullable List<Sender> most;
+    private volatile @Nullable Refusal lastRefusal;
+
+    /** @param spaces at any time, what is free of {@link Resource#STORED_BYTES} and {@link Resource#INDEX_ENTRIES} */
+    public ClientBudgets(
+            StorageLimits limits,
+            Function<Resource, FreeSpace> spaces,
+            LongSupplier nanoClock,
+            Instant now) {
+        this.limits = limits;
+        this.spaces = spaces;
+        this.nanoClock = nanoClock;
+        this.offset = ChronoUnit.NANOS.between(Instant.EPOCH, now) - nanoClock.getAsLong();
+    }
+
+    /** The budget of a client, by the id in its agents' certificates. */
+    public ClientBudget of(String client) {
+        return clients.computeIfAbsent(client, _ -> new ClientBudget(this, true));
+    }
+
+    ClientBudget of(PeerIdentity peer) {
+        return peer.role().equals(PeerIdentity.AGENT)
+                ? of(peer.id())
+                : nodes.computeIfAbsent(peer, _ -> new ClientBudget(this, false));
+    }
+
+    Map<String, ClientBudget> clients() {
+        return clients;
+    }
+
+    long now() {
+        return nanoClock.getAsLong() + offset;
+    }
+
+    FreeSpace space(Resource resource) {
+        return spaces.apply(resource);
+    }
+
+    /** Adds to the total of a resource, unless that exceeds the storage's limit. */
+    synchronized boolean tryAdd(Resource resource, long amount, boolean client) {
+        if (held.getOrDefault(resource, 0L) + amount > limits.total(resource)) {
+            return false;
+        }
+        add(resource, amount, client);
+        return true;
+    }
+
+    synchronized void add(Resource resource, long amount, boolean client) {
+        // Time is not held, so it has no total.
+        held.merge(resource, resource == Resource.SERVER_TIME ? 0 : amount, Long::sum);
+        clientSessions += resource == Resource.SESSIONS && client ? amount : 0;
+    }
+
+    /** The open sessions of all clients. */
+    synchronized long clientSessions() {
+        return clientSessions;
+    }
+
+    synchronized void countRefusal(Resource resource) {
+        refusals.merge(resource, 1L, Long::sum);
+    }
+
+    /** How often a budget was exceeded since the process began, for each resource. */
+    public synchronized Map<Resource, Long> refusals() {
+        return Maps.toMap(
+                List.of(Resource.values()), resource -> refusals.getOrDefault(resource, 0L));
+    }
+
+    /** Notes that a backup was refused for want of space while the disk had so much free. */
+    void backupRefused(long freeBytes) {
+        lastRefusal = new Refusal(now(), freeBytes);
+        recount();
+    }
+
+    /** Whether a backup was refused lately, and no space has been made since. */
+    public boolean refuses(long freeBytes, long diskBytes) {
+        Refusal last = lastRefusal;
+        return last != null
+                && now() - last.at() < TimeUnit.DAYS.toNanos(LATELY_DAYS)
+                && freeBytes <= last.freeBytes() + diskBytes / 100;
+    }
+
+    /** Has the next {@link #most()} count anew, which takes a moment for each client. */
+    void recount() {
+        most = null;
+    }
+
+    /** As {@link #most(List)}, of all clients. */
+    public List<Sender> most() {
+        List<Sender> known = most;
+        if (known == null) {
+            known =
+                    most(
+                            clients.entrySet().stream()
+                                    .map(one -> sender(one.getKey(), one.getValue()))
+                                    .filter(sender -> sender.bytes() > 0)
+                                    .toList());
+            most = known;
+        }
+        return known;
+    }
+
+    private static Sender sender(String client, ClientBudget budget) {
+        return new Sender(client, budget.sent(DailyCounts.DAYS), budget.sent(LATELY_DAYS));
+    }
+
+    /** Who has sent most lately, and then those who have within two weeks: an honest first backup must not hide a flood. */
+    public static List<Sender> most(List<Sender> all) {
+        return Stream.concat(
+                        all.stream().max(Comparator.comparingLong(Sender::lately)).stream()
+                                .filter(sender -> sender.lately() > 0),
+                        all.stream().sorted(Comparator.comparingLong(Sender::bytes).reversed()))
+                .distinct()
+                .limit(NAMED)
+                .toList();
+    }
+}

@@ -1,0 +1,33 @@
+package io.holdfast.storage.service;
+
+import com.google.common.math.LongMath;
+import io.holdfast.chunk.ChunkStore;
+
+/**
+ * What is free of a disk, in bytes, or of an index, in entries; and the one rule for it: <b>in the last tenth, a client may take
+ * half of what is free</b>. That is, it must leave more than it has taken of that tenth within {@value DailyCounts#DAYS} days. See ADR 35.
+ */
+public record FreeSpace(long free, long total) {
+    /** A store's disk, without the reserve of its node, or its index. */
+    public static FreeSpace of(ChunkStore.Usage usage, ClientBudget.Resource resource) {
+        return resource == ClientBudget.Resource.STORED_BYTES
+                ? new FreeSpace(usage.clientBytes(), usage.diskBytes())
+                : ofIndex(usage.frames(), usage.freeFrames());
+    }
+
+    /** An index that has so many entries, and room for so many more. */
+    public static FreeSpace ofIndex(long frames, long freeFrames) {
+        return new FreeSpace(freeFrames, LongMath.saturatedAdd(frames, freeFrames));
+    }
+
+    /** How much of an amount would come out of the last tenth. */
+    public long inLastTenth(long amount) {
+        return Math.clamp(total / 10 - (free - amount), 0, amount);
+    }
+
+    /** @param taken what the client has taken of the last tenth lately */
+    boolean admits(long amount, long taken) {
+        long left = free - amount;
+        return left > Math.min(total / 10, taken + inLastTenth(amount));
+    }
+}

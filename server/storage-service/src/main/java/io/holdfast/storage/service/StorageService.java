@@ -1,0 +1,617 @@
+package io.holdfast.storage.service;
+
+import com.google.protobuf.UnsafeByteOperations;
+import io.grpc.BindableService;
+import io.grpc.MethodDescriptor;
+import io.grpc.ServerMethodDefinition;
+import io.grpc.ServerServiceDefinition;
+import io.grpc.stub.ServerCallStreamObserver;
+import io.grpc.stub.ServerCalls;
+import io.grpc.stub.StreamObserver;
+import io.holdfast.agent.proto.v1.CloseSessionReply;
+import io.holdfast.agent.proto.v1.CloseSessionRequest;
+import io.holdfast.agent.proto.v1.CommitPieceReply;
+import io.holdfast.agent.proto.v1.CommitPieceRequest;
+import io.holdfast.agent.proto.v1.EpochNamespace;
+import io.holdfast.agent.proto.v1.HaveReply;
+import io.holdfast.agent.proto.v1.HaveRequest;
+import io.holdfast.agent.proto.v1.InventoryEntry;
+import io.holdfast.agent.proto.v1.InventoryRequest;
+import io.holdfast.agent.proto.v1.KnowReply;
+import io.holdfast.agent.proto.v1.KnowRequest;
+import io.holdfast.agent.proto.v1.OpenSessionReply;
+import io.holdfast.agent.proto.v1.OpenSessionRequest;
+import io.holdfast.agent.proto.v1.OpenSessionRequest.Purpose;
+import io.holdfast.agent.proto.v1.PieceReply;
+import io.holdfast.agent.proto.v1.PieceRequest;
+import io.holdfast.agent.proto.v1.ProveShareReply;
+import io.holdfast.agent.proto.v1.ProveShareRequest;
+import io.holdfast.agent.proto.v1.PutReply;
+import io.holdfast.agent.proto.v1.ReadReply;
+import io.holdfast.agent.proto.v1.ReadRequest;
+import io.holdfast.agent.proto.v1.StorageGrpc;
+import io.holdfast.agent.proto.v1.StoreStatusReply;
+import io.holdfast.agent.proto.v1.StoreStatusRequest;
+import io.holdfast.agent.proto.v1.TicketBody;
+import io.holdfast.chunk.ChunkId;
+import io.holdfast.chunk.ChunkStore;
+import io.holdfast.chunk.LogPosition;
+import io.holdfast.chunk.StoreException;
+import io.holdfast.common.Alarms;
+import io.holdfast.standard.Endpoint;
+import io.holdfast.standard.FormatException;
+import io.holdfast.standard.Identifier;
+import io.holdfast.storage.client.BufferPool;
+import io.holdfast.storage.client.PutFrames;
+import io.holdfast.storage.client.StorageClient;
+import io.holdfast.storage.service.ClientBudget.Exclusive;
+import io.holdfast.storage.service.ClientBudget.Resource;
+import io.holdfast.transport.auth.ContextCheck;
+import io.holdfast.transport.auth.Tickets;
+import io.holdfast.transport.epoch.EpochGuard;
+import io.holdfast.transport.tls.PeerIdentity;
+import io.holdfast.transport.tls.TlsMaterial;
+import io.holdfast.transport.wire.Errors;
+import io.holdfast.transport.wire.Wire;
+import java.io.IOException;
+import java.nio.file.Path;
+import java.time.Instant;
+import java.time.InstantSource;
+import java.util.BitSet;
+import java.util.Collection;
+import java.util.List;
+import java.util.Optional;
+import java.util.Set;
+import java.util.UUID;
+import java.util.concurrent.Executors;
+import java.util.concurrent.ScheduledExecutorService;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.locks.Lock;
+import java.util.concurrent.locks.LockSupport;
+import java.util.function.LongSupplier;
+import java.util.function.Supplier;
+
+/**
+ * The gRPC service Storage over a chunk store. Thread-safe; handlers block, so serve it on virtual
+ * threads ({@code GrpcServerHost} does), to peers of {@link #ROLES}.
+ *
+ * <table>
+ * <caption>Who may do what, and in which epoch</caption>
+ * <tr><th>call</th><th>roles</th><th>a lower epoch</th></tr>
+ * <tr><td>OpenSession BACKUP, RESTORE</td><td>agent with a {@linkplain Tickets ticket}</td>
+ * <td>refused</td></tr>
+ * <tr><td>OpenSession REPLICATE</td><td>node, storage</td><td>refused</td></tr>
+ * <tr><td>Have, Put, Read, CloseSession</td><td>owner of the session</td><td>served: harmless</td>
+ * </tr>
+ * <tr><td>CommitPiece</td><td>owner of the session</td><td>refused</td></tr>
+ * <tr><td>Inventory</td><td>node, storage, operator</td><td>served</td></tr>
+ * <tr><td>StoreStatus</td><td>node, storage, operator</td><td>served</td></tr>
+ * <tr><td>Piece</td><td>node, storage</td><td>served</td></tr>
+ * <tr><td>ProveShare</td><td>storage of the same pool</td><td>served; refused when it is to keep</td></tr>
+ * </table>
+ *
+ * Whose higher epoch is obeyed: {@link ContextCheck}. What each client may take: {@link ClientBudget}.
+ */
+public final class StorageService implements BindableService, JobSessions, AutoCloseable {
+    /** The roles to serve this to. */
+    public static final Set<String> ROLES =
+            Set.of(
+                    PeerIdentity.AGENT,
+                    PeerIdentity.NODE,
+                    PeerIdentity.STORAGE,
+                    PeerIdentity.OPERATOR);
+
+    private static final Set<String> AGENTS = Set.of(PeerIdentity.AGENT);
+    private static final Set<String> STORAGES = Set.of(PeerIdentity.NODE, PeerIdentity.STORAGE);
+    private static final Set<String> LISTERS =
+            Set.of(PeerIdentity.NODE, PeerIdentity.STORAGE, PeerIdentity.OPERATOR);
+    private static final Set<Purpose> BACKUPS = Set.of(Purpose.BACKUP);
+    static final Set<Purpose> WRITING = Set.of(Purpose.BACKUP, Purpose.REPLICATE);
+
+    private final ChunkStore store;
+    private final Supplier<Set<String>> deviceIps;
+
+    private final TlsMaterial tls;
+
+    private final EpochNamespace namespace;
+    private final ContextCheck check;
+    private final Tickets tickets;
+    private final Alarms alarms;
+    final Sessions sessions;
+    private final Commits commits;
+    private final ClientBudgets budgets;
+    private final ServerTime time;
+    final BufferPool buffers;
+    private final ScheduledExecutorService sweeper;
+    private volatile Runnable save = () -> {};
+
+    /**
+     * Serves {@code store}, which stays the caller's.
+     *
+     * @param guard the process's epochs
+     * @param tls the certificate that this is served with; tickets name it
+     * @param deviceIps at any time, the IPs of the devices that this storage owns
+     */
+    public StorageService(
+            ChunkStore store,
+            EpochGuard guard,
+            TlsMaterial tls,
+            Supplier<Set<String>> deviceIps,
+            StorageLimits limits,
+            Alarms alarms) {
+        this(store, guard, tls, deviceIps, limits, alarms, System::nanoTime);
+    }
+
+    /**
+     * Serves a rehearsal's view of a store: the same, for tokens of namespace DRILL, and tickets that the
+     * sandbox has signed.
+     *
+     * @param guard the sandbox's own epochs
+     */
+    public static StorageService forRehearsal(
+            ChunkStore view,
+            EpochGuard guard,
+            TlsMaterial tls,
+            Supplier<Set<String>> deviceIps,
+            Alarms alarms) {
+        return new StorageService(
+                view,
+                guard,
+                tls,
+                deviceIps,
+                StorageLimits.DEFAULT,
+                alarms,
+                System::nanoTime,
+                EpochNamespace.DRILL);
+    }
+
+    StorageService(
+            ChunkStore store,
+            EpochGuard guard,
+            TlsMaterial tls,
+            Supplier<Set<String>> deviceIps,
+            StorageLimits limits,
+            Alarms alarms,
+            LongSupplier nanoClock) {
+        this(store, guard, tls, deviceIps, limits, alarms, nanoClock, EpochNamespace.PRODUCTION);
+    }
+
+    private StorageService(
+            ChunkStore store,
+            EpochGuard guard,
+            TlsMaterial tls,
+            Supplier<Set<String>> deviceIps,
+            StorageLimits limits,
+            Alarms alarms,
+            LongSupplier nanoClock,
+            EpochNamespace namespace) {
+        this.store = store;
+        this.deviceIps = deviceIps;
+        this.alarms = alarms;
+
+        this.tls = tls;
+        this.namespace = namespace;
+
+        this.check = new ContextCheck(tls.identity().cluster(), guard, alarms, namespace);
+        this.tickets = new Tickets(tls, check, namespace, alarms, InstantSource.system());
+        this.budgets =
+                new ClientBudgets(
+                        limits,
+                        resource -> FreeSpace.of(store.usage(), resource),
+                        nanoClock,
+                        Instant.now());
+        this.time = new ServerTime(budgets, alarms, LockSupport::parkNanos);
+        this.sessions =
+                new Sessions(
+                        budgets,
+                        limits.sessionIdle().toNanos(),
+                        nanoClock,
+                        this::begin,
+                        store::release,
+                        alarms);
+        this.commits = new Commits(tls.identity().id(), check, sessions, alarms, nanoClock);
+        this.buffers = new BufferPool(limits.putStreams());
+        this.sweeper =
+                Executors.newSingleThreadScheduledExecutor(
+                        Thread.ofPlatform().daemon().name("storage-sessions").factory());
+        long periodMillis = Math.max(1_000, limits.sessionIdle().toMillis() / 4);
+        var _ =
+                sweeper.scheduleWithFixedDelay(
+                        sessions::expire, periodMillis, periodMillis, TimeUnit.MILLISECONDS);
+        var _ = sweeper.scheduleWithFixedDelay(this::count, 1, 1, TimeUnit.MINUTES);
+        var _ = sweeper.scheduleWithFixedDelay(buffers::clear, 1, 1, TimeUnit.MINUTES);
+    }
+
+    /** Keeps in a file what clients and jobs have sent, and begins with what that says; before it is served. */
+    public void remembersIn(Path file) {
+        BudgetFile sent = new BudgetFile(file, sessions);
+        sent.load();
+        budgets.recount();
+        save = sent::save;
+    }
+
+    /** Adds up what was sent, and keeps it; a thread of this service does so by itself. */
+    void count() {
+        budgets.recount();
+        save.run();
+    }
+
+    /** Ends all sessions. The store stays open. */
+    @Override
+    public void close() {
+        sweeper.shutdownNow();
+        sessions.closeAll();
+        save.run();
+    }
+
+    @Override
+    public Set<UUID> jobs() {
+        return sessions.jobs();
+    }
+
+    @Override
+    public List<Long> end(Collection<UUID> jobs) {
+        return sessions.endJobs(jobs);
+    }
+
+    /** Says who knows whether this storage is a member of a pool; before it is served. */
+    public void joins(PoolSeat seat) {
+        commits.joins(seat);
+    }
+
+    /** How many sessions may commit as a member's: a pool lets none go that has some. */
+    public int writers() {
+        return sessions.count(session -> Commits.writes(session.purpose, session.ticket));
+    }
+
+    /** What each client may take of this storage. What is fetched for a client counts, too. */
+    public ClientBudgets budgets() {
+        return budgets;
+    }
+
+    /** Open sessions now. */
+    public int openSessions() {
+        return sessions.size();
+    }
+
+    /** Ends sessions that were idle for too long; a thread of this service does so by itself. */
+    void expireSessions() {
+        sessions.expire();
+    }
+
+    /** The generated service, but for Put, whose frames go from the socket into a pooled buffer. */
+    @Override
+    public ServerServiceDefinition bindService() {
+        ServerServiceDefinition generated = new Unary().bindService();
+        MethodDescriptor<PutFrames, PutReply> put =
+                StorageGrpc.getPutMethod().toBuilder(
+                                PutFrames.marshaller(buffers),
+                                StorageGrpc.getPutMethod().getResponseMarshaller())
+                        .build();
+        ServerServiceDefinition.Builder builder =
+                ServerServiceDefinition.builder(generated.getServiceDescriptor().getName());
+        for (ServerMethodDefinition<?, ?> method : generated.getMethods()) {
+            if (!method.getMethodDescriptor().getFullMethodName().equals(put.getFullMethodName())) {
+                builder.addMethod(method);
+            }
+        }
+        return builder.addMethod(put, ServerCalls.asyncBidiStreamingCall(this::put)).build();
+    }
+
+    private StreamObserver<PutFrames> put(StreamObserver<PutReply> replies) {
+        return new PutHandler(
+                store,
+                check,
+                sessions,
+                alarms,
+                PeerIdentity.current(),
+                (ServerCallStreamObserver<PutReply>) replies);
+    }
+
+    interface Call<B> {
+        B answer() throws IOException;
+    }
+
+    /** {@link #answer}, in one of the calls that the peer may have under way. */
+    private <B> void bounded(StreamObserver<B> replies, Call<B> call) {
+        answer(
+                replies,
+                () -> {
+                    PeerIdentity peer = PeerIdentity.current();
+                    ClientBudget budget = budgets.of(peer);
+                    budget.acquire(Resource.CALLS, 1);
+                    try {
+                        return time.charged(peer, call);
+                    } finally {
+                        budget.release(Resource.CALLS, 1);
+                    }
+                });
+    }
+
+    static <B> void answer(StreamObserver<B> replies, Call<B> call) {
+        B reply;
+        try {
+            reply = call.answer();
+        } catch (IOException | RuntimeException e) {
+            replies.onError(Discreet.status(PeerIdentity.current(), e));
+            return;
+        }
+        replies.onNext(reply);
+        replies.onCompleted();
+    }
+
+    private final class Unary extends StorageGrpc.StorageImplBase {
+        @Override
+        public void openSession(
+                OpenSessionRequest request, StreamObserver<OpenSessionReply> replies) {
+            bounded(replies, () -> open(request));
+        }
+
+        @Override
+        public void know(KnowRequest request, StreamObserver<KnowReply> replies) {
+            bounded(
+                    replies,
+                    () -> {
+                        check.acceptStale(request.getContext());
+                        try (Sessions.Use use =
+                                sessions.use(
+                                        request.getSession(), PeerIdentity.current(), BACKUPS)) {
+                            List<ChunkId> pieces =
+                                    Wire.chunkIds(request.getPieces(), Tickets.MAX_PIECES);
+                            Sessions.Session session = use.session();
+                            BitSet known =
+                                    session.walk(() ->
+                                            commits.know(session, pieces, request.getAbsentList()));
+                            return KnowReply.newBuilder()
+                                    .setKnown(Wire.bytes(known, pieces.size()))
+                                    .build();
+                        }
+                    });
+        }
+
+        @Override
+        public void have(HaveRequest request, StreamObserver<HaveReply> replies) {
+            bounded(
+                    replies,
+                    () -> {
+                        check.acceptStale(request.getContext());
+                        try (Sessions.Use use =
+                                sessions.use(
+                                        request.getSession(), PeerIdentity.current(), WRITING)) {
+                            List<ChunkId> ids =
+                                    Wire.chunkIds(request.getIds(), StorageClient.MAX_HAVE_IDS);
+                            return use.session()
+                                    .walk(() -> StorageService.have(use.session(), ids));
+                        }
+                    });
+        }
+
+        @Override
+        public void commitPiece(
+                CommitPieceRequest request, StreamObserver<CommitPieceReply> replies) {
+            bounded(replies, () -> commits.commit(request));
+        }
+
+        /** Takes none of the calls: the member that asks has taken one of its own, and might wait for a call that waits for it. */
+        @Override
+        public void proveShare(ProveShareRequest request, StreamObserver<ProveShareReply> replies) {
+            answer(replies, () -> commits.proveShare(request));
+        }
+
+        @Override
+        public StreamObserver<ReadRequest> read(StreamObserver<ReadReply> replies) {
+            return new ReadHandler(
+                    check,
+                    sessions,
+                    time,
+                    PeerIdentity.current(),
+                    (ServerCallStreamObserver<ReadReply>) replies);
+        }
+
+        @Override
+        public void closeSession(
+                CloseSessionRequest request, StreamObserver<CloseSessionReply> replies) {
+            answer(
+                    replies,
+                    () -> {
+                        check.acceptStale(request.getContext());
+                        sessions.close(
+                                Wire.uuid(request.getSession(), "session id"),
+                                PeerIdentity.current());
+                        return CloseSessionReply.getDefaultInstance();
+                    });
+        }
+
+        @Override
+        public void inventory(InventoryRequest request, StreamObserver<InventoryEntry> replies) {
+            try {
+                check.acceptStale(request.getContext());
+                PeerIdentity.currentIn(LISTERS, "the inventory");
+                if (request.getFromPack() < 0 || request.getFromOffset() < 0) {
+                    throw Errors.refused("An inventory begins at a position from 0:0 on", "");
+                }
+            } catch (RuntimeException e) {
+                replies.onError(Errors.fromHandler(e));
+                return;
+            }
+            new InventoryHandler(
+                            store,
+                            new LogPosition(request.getFromPack(), request.getFromOffset()),
+                            (ServerCallStreamObserver<InventoryEntry>) replies)
+                    .pump();
+        }
+
+        @Override
+        public void piece(PieceRequest request, StreamObserver<PieceReply> replies) {
+            answer(replies, () -> StorageService.this.piece(request));
+        }
+
+        @Override
+        public void storeStatus(
+                StoreStatusRequest request, StreamObserver<StoreStatusReply> replies) {
+            answer(
+                    replies,
+                    () -> {
+                        check.acceptStale(request.getContext());
+                        PeerIdentity.currentIn(LISTERS, "the state of a store");
+                        ChunkStore.Usage usage = store.usage();
+                        LogPosition end = store.durableEnd();
+                        return StoreStatusReply.newBuilder()
+                                .setStoreIncarnation(Wire.bytes(store.incarnation()))
+                                .setFrames(usage.frames())
+                                .setFreeFrames(usage.freeFrames())
+                                .setFrameBytes(usage.frameBytes())
+                                .setPacks(usage.packs())
+                                .setFreeBytes(usage.freeBytes())
+                                .setDiskBytes(usage.diskBytes())
+                                .setRoomBytes(usage.roomBytes())
+                                .setEndPack(end.pack())
+                                .setEndOffset(end.offset())
+                                .build();
+                    });
+        }
+    }
+
+    private static HaveReply have(Sessions.Session session, List<ChunkId> ids) throws IOException {
+        BitSet missing = session.store.missing(ids);
+        HaveReply.Builder reply =
+                HaveReply.newBuilder().setMissing(Wire.bytes(missing, ids.size()));
+        if (!session.ticket.getPool().isEmpty()) {
+            BitSet shared = new BitSet();
+
+            for (int i = 0; i < ids.size(); i++) {
+                shared.set(i, !missing.get(i) && session.store.isShared(ids.get(i)));
+            }
+            reply.setShared(Wire.bytes(shared, ids.size()));
+        }
+        return reply.build();
+    }
+
+    private SessionStore begin(UUID session, Purpose purpose, TicketBody ticket) {
+        store.begin(session);
+        List<ChunkId> pieces = Wire.chunkIds(ticket.getPieces(), Tickets.MAX_PIECES);
+        // Also without a map: who restores so is given the chunks of the other members by this one.
+        boolean pooled = !ticket.getPool().isEmpty() || store.pooling().isPooled();
+        if (purpose == Purpose.REPLICATE) {
+            return SessionStore.whole(store, session);
+        }
+        ClientBudget budget = budgets.of(ticket.getAgent());
+        Optional<Lock> pool =
+                pooled ? Optional.of(budget.lock(Exclusive.POOL_READ)) : Optional.empty();
+        return purpose == Purpose.RESTORE
+                ? SessionStore.reading(store, session, pieces, !ticket.getNamesOnly(), budget, pool)
+                : SessionStore.writing(
+                        store,
+                        session,
+                        Wire.uuid(ticket.getClient(), "client id"),
+                        pieces,
+                        budget,
+                        pool);
+    }
+
+    private OpenSessionReply open(OpenSessionRequest request) {
+        Purpose purpose = request.getPurpose();
+        PeerIdentity peer = PeerIdentity.current();
+        TicketBody ticket =
+                switch (purpose) {
+                    case BACKUP, RESTORE -> {
+                        ContextCheck.requireFitting(
+                                request.getContext(), tls.identity().cluster(), namespace);
+                        PeerIdentity.currentIn(AGENTS, "a session to " + purpose);
+                        // Each member of a pool serves its device; the ticket must name the same
+                        // map.
+                        requireDevice(request, request.getPool().isEmpty());
+                        // Before the context: the epoch in a good ticket is a node's.
+                        yield tickets.admit(
+                                request.getTicket(),
+                                peer,
+                                Wire.uuid(request.getJob(), "job id"),
+                                purpose);
+                    }
+                    case REPLICATE -> {
+                        PeerIdentity.currentIn(STORAGES, "a session to REPLICATE");
+                        yield TicketBody.getDefaultInstance();
+                    }
+                    case PURPOSE_UNSPECIFIED, UNRECOGNIZED ->
+                            throw Errors.refused(
+                                    "OpenSession has no known purpose",
+                                    "Say BACKUP, RESTORE or REPLICATE");
+                };
+        ContextCheck.Accepted accepted = check.accept(request.getContext());
+        Sessions.Session session =
+                sessions.open(
+                        peer,
+                        purpose,
+                        accepted.operation(),
+                        commits.routed(ticket, purpose, request.getPool()));
+        commits.admit(session, ticket);
+        return OpenSessionReply.newBuilder()
+                .setSession(Wire.bytes(session.id))
+                .setStoreIncarnation(Wire.bytes(store.incarnation()))
+                .build();
+    }
+
+    /** Refuses an identifier of another method, or one whose {@code IP:} is no device here. */
+    private void requireDevice(OpenSessionRequest request, boolean alone) {
+        Identifier identifier = Identifier.parse(request.getIdentifier());
+        String method = request.getPurpose() == Purpose.BACKUP ? "WRITE" : "READ";
+        if (!identifier.method().equals(method)) {
+            throw Errors.refused(
+                    "Identifier "
+                            + identifier
+                            + " says "
+                            + identifier.method()
+                            + "; a session to "
+                            + request.getPurpose()
+                            + " needs "
+                            + method,
+                    "Correct the job's identifiers");
+        }
+        identifier
+                .param("IP")
+                .filter(_ -> alone)
+                .ifPresent(ip -> {
+                    Set<String> owned = deviceIps.get();
+                    if (owned.stream().noneMatch(own -> sameHost(own, ip))) {
+                        throw Errors.refused(
+                                "Device "
+                                        + ip
+                                        + " of identifier "
+                                        + identifier
+                                        + " is not a device of this storage, which owns "
+                                        + owned,
+                                "Send the job to the storage that owns the device, or"
+                                        + " correct the device's resource");
+                    }
+                });
+    }
+
+    private static boolean sameHost(String owned, String asked) {
+        if (owned.equals(asked)) {
+            return true;
+        }
+        try {
+            return Endpoint.parse(owned).host().equals(Endpoint.parse(asked).host());
+        } catch (FormatException e) {
+            return false;
+        }
+    }
+
+    private PieceReply piece(PieceRequest request) throws IOException {
+        check.acceptStale(request.getContext());
+        PeerIdentity.currentIn(
+                Set.of(PeerIdentity.NODE, PeerIdentity.STORAGE), "a piece by its id");
+        ChunkId id = Wire.chunkId(request.getHeader());
+        if (!store.holdsPiece(id)) {
+            throw new StoreException.Missing("No data piece " + id + " was committed here");
+        }
+        LogPosition end = store.durableEnd();
+        byte[] frame = store.read(id);
+        return PieceReply.newBuilder()
+                .setFrame(UnsafeByteOperations.unsafeWrap(frame))
+                .setStoreIncarnation(Wire.bytes(store.incarnation()))
+                .setLogPack(end.pack())
+                .setLogOffset(end.offset())
+                .build();
+    }
+}
