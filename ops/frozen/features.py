@@ -33,7 +33,7 @@ def is_swept(index: Path) -> bool:
 
 
 def run_layout(run: Path) -> int:
-    """The version in the summary of an index run (RunFile)."""
+    """The version in the summary of an index run (IndexRunFile)."""
     data = run.read_bytes()
     summary = len(data) - 8 - int.from_bytes(data[-8:-4])
     return int.from_bytes(data[summary + 4:summary + 8])

@@ -1,6 +1,6 @@
 @import io.holdfast.node.api.*
 @import io.holdfast.portal.*
-@param Stay stay
+@param PortalRequest stay
 @param SignInPages.Form model
 @template.page(stay = stay, title = "Account", at = "", content = @`
   <div class="head">

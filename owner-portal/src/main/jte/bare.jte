@@ -1,8 +1,8 @@
 @import io.holdfast.node.api.*
-@import io.holdfast.web.page.Assets
-@import io.holdfast.web.page.Words
+@import io.holdfast.web.page.StaticAssets
+@import io.holdfast.web.page.PageFormat
 @import io.holdfast.portal.*
-@param Stay stay
+@param PortalRequest stay
 @param String title
 @param String look
 @param gg.jte.Content content
@@ -12,16 +12,16 @@
   <meta charset="utf-8">
   <meta name="viewport" content="width=device-width, initial-scale=1">
   <title>${title} · ${stay.brand()}</title>
-  <link rel="icon" href="${Assets.of("logo.svg")}">
-  <link rel="stylesheet" href="${Assets.of("holdfast.css")}">
-  <script src="${Assets.of("holdfast.js")}" defer></script>
-  <script src="${Assets.of("live.js")}" defer></script>
+  <link rel="icon" href="${StaticAssets.of("logo.svg")}">
+  <link rel="stylesheet" href="${StaticAssets.of("holdfast.css")}">
+  <script src="${StaticAssets.of("holdfast.js")}" defer></script>
+  <script src="${StaticAssets.of("live.js")}" defer></script>
 </head>
 <body class="${look}" data-method="${stay.request().getMethodName()}">
 @template.kit.icons()
 ${content}
 <div class="toasts" role="status" aria-live="polite">
-  <p class="notice warn" id="age" hidden>@template.kit.i("clock")<span>This page is as of ${Words.clock(stay.now())}. <span id="silent" hidden>The portal does not answer.<span id="elsewhere"></span></span> Your backups do not depend on it.</span></p>
+  <p class="notice warn" id="age" hidden>@template.kit.i("clock")<span>This page is as of ${PageFormat.clock(stay.now())}. <span id="silent" hidden>The portal does not answer.<span id="elsewhere"></span></span> Your backups do not depend on it.</span></p>
   @if(!stay.toast().isEmpty())<div class="toast">${stay.toast()}</div>@endif
 </div>
 </body>

@@ -1,8 +1,8 @@
 @import io.holdfast.node.api.*
 @import io.holdfast.portal.*
-@import io.holdfast.web.model.Selection
-@param Stay stay
-@param RestorePages.Choice model
+@import io.holdfast.web.model.RestoreSelection
+@param PortalRequest stay
+@param OwnerRestorePages.Choice model
 !{var system = model.system(); var at = "/systems/" + system.id() + "/restore"; var root = model.point().root();}
 @template.page(stay = stay, title = "Restore " + system.name(), at = "data", content = @`
   <div class="narrow center stack">
@@ -11,15 +11,15 @@
     <form class="row bottom" action="${at}">@template.points(stay, model)<input type="hidden" name="path" value="${model.path()}"><button class="btn">Show</button></form>
     <form class="stack" method="post" action="${at}">@template.kit.csrf(stay)
       <input type="hidden" name="point" value="${model.point().piece().toString()}"><input type="hidden" name="path" value="${model.path()}">
-      <p><b class="path">${model.path().isEmpty() ? root : Selection.join(root, model.path())}</b>, on ${stay.date(model.point().backupTime())}. @if(!model.path().isEmpty())<a href="${model.link(model.above())}">One folder up</a>@endif</p>
+      <p><b class="path">${model.path().isEmpty() ? root : RestoreSelection.join(root, model.path())}</b>, on ${stay.date(model.point().backupTime())}. @if(!model.path().isEmpty())<a href="${model.link(model.above())}">One folder up</a>@endif</p>
       @if(!model.unlisted().isEmpty())
         <p class="notice warn">@template.kit.i("warn")<span>${model.unlisted()}</span></p>
       @elseif(model.entries().isEmpty())
         <p class="soft">This folder was empty.</p>
       @else
         <ul class="tree">
-          @for(var entry : model.entries().subList(0, Math.min(RestorePages.ROWS, model.entries().size())))
-            !{String name = Selection.name(entry.path()); String id = "e" + model.entries().indexOf(entry);}
+          @for(var entry : model.entries().subList(0, Math.min(OwnerRestorePages.ROWS, model.entries().size())))
+            !{String name = RestoreSelection.name(entry.path()); String id = "e" + model.entries().indexOf(entry);}
             @if(entry.type().equals("directory"))
               <li><input type="checkbox" name="name" value="${entry.path()}" aria-label="All of ${name}"><a href="${model.link(entry.path())}">@template.kit.i("folder")<span class="path">${name.isBlank() ? "(only spaces)" : name}</span></a></li>
             @else
@@ -27,7 +27,7 @@
             @endif
           @endfor
         </ul>
-        <p class="note">Tick what you want on this page, or nothing for the whole folder. @if(model.entries().size() > RestorePages.ROWS)<a href="${model.link(model.path()) + "&skip=" + (model.skip() + RestorePages.ROWS)}">Next ${RestorePages.ROWS}</a>@endif</p>
+        <p class="note">Tick what you want on this page, or nothing for the whole folder. @if(model.entries().size() > OwnerRestorePages.ROWS)<a href="${model.link(model.path()) + "&skip=" + (model.skip() + OwnerRestorePages.ROWS)}">Next ${OwnerRestorePages.ROWS}</a>@endif</p>
       @endif
       @if(!model.point().dumps().isEmpty())<p class="note">Of ${String.join(", ", model.point().dumps())} you get the files of a dump, in a new folder. The backup team can bring a database itself back.</p>@endif
       @template.where(stay, system, model.others())

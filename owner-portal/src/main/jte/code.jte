@@ -1,6 +1,6 @@
 @import io.holdfast.node.api.*
 @import io.holdfast.portal.*
-@param Stay stay
+@param PortalRequest stay
 @param SignInPages.Form model
 @template.door(stay = stay, title = "Type the code of your app", action = "/login/code", error = model.error(), content = @`
   <input type="hidden" name="ticket" value="${model.subject()}">

@@ -1,10 +1,10 @@
 @import io.holdfast.node.api.*
-@import io.holdfast.web.page.Words
+@import io.holdfast.web.page.PageFormat
 @import io.holdfast.portal.*
-@import io.holdfast.web.model.JobWords
-@param Stay stay
-@param MyData model
-@template.page(stay = stay, title = "My data", at = "data", live = model.jobs().values().stream().anyMatch(JobWords::runs) ? "2" : "8", content = @`
+@import io.holdfast.web.model.JobLabels
+@param PortalRequest stay
+@param MyDataPage model
+@template.page(stay = stay, title = "My data", at = "data", live = model.jobs().values().stream().anyMatch(JobLabels::runs) ? "2" : "8", content = @`
   <div class="head"><div><h1>${model.title()}</h1><p>${model.lead()}</p></div></div>
   <div class="stack">
     @if(!model.handedOver().isEmpty())
@@ -24,7 +24,7 @@
           @template.sentence(stay, card.history())
           @if(system.troubled() != null)
             !{var last = model.jobs().get(system.troubled());}
-            <p class="warn">@template.kit.i("warn") Its last backup ${last.outcome().equals("failed") ? "has failed" : "has " + Words.count(last.warnings(), "warning")}. <a href="/jobs/${last.id().toString()}">See why</a></p>
+            <p class="warn">@template.kit.i("warn") Its last backup ${last.outcome().equals("failed") ? "has failed" : "has " + PageFormat.count(last.warnings(), "warning")}. <a href="/jobs/${last.id().toString()}">See why</a></p>
           @elseif(card.history().trouble() != null)
             <p class="warn">@template.kit.i("warn") ${card.history().trouble()}.</p>
           @endif
@@ -37,7 +37,7 @@
             <span class="links"><a href="${at}">Evidence</a> · <a href="${at}/messages">Messages</a></span>
           </p>
           !{var said = system.message();}
-          @if(said != null && !said.ofOwner() && (verdict == null || verdict.at().micros() < said.at().micros()) && stay.now().minusSeconds(30 * 86_400).isBefore(Words.instant(said.at())))
+          @if(said != null && !said.ofOwner() && (verdict == null || verdict.at().micros() < said.at().micros()) && stay.now().minusSeconds(30 * 86_400).isBefore(PageFormat.instant(said.at())))
             <p class="soft path">${said.by()} of the backup team answered @template.when(stay, said.at()): <a href="${at}/messages">“${said.text()}”</a></p>
           @endif
           @if(system.handover() != null && system.handover().declinedBy() != null)
@@ -46,7 +46,7 @@
           @endif
           @for(var id : system.running())
             !{var job = model.jobs().get(id);}
-            @if(JobWords.runs(job))<div class="run">@template.backups.progress(job)<span class="soft"><a href="/jobs/${id.toString()}">A ${job.kind()} is running</a>. ${JobWords.note(job)}.</span></div>@endif
+            @if(JobLabels.runs(job))<div class="run">@template.backups.progress(job)<span class="soft"><a href="/jobs/${id.toString()}">A ${job.kind()} is running</a>. ${JobLabels.note(job)}.</span></div>@endif
           @endfor
         </div>
         <div class="side">
@@ -62,6 +62,6 @@
       </article>
     @endfor
   </div>
-  @if(model.all().size() > model.skip() + MyData.CARDS)<p class="space2"><a class="btn" href="/?skip=${model.skip() + MyData.CARDS}">Next systems</a></p>@endif
+  @if(model.all().size() > model.skip() + MyDataPage.CARDS)<p class="space2"><a class="btn" href="/?skip=${model.skip() + MyDataPage.CARDS}">Next systems</a></p>@endif
   @if(!model.all().isEmpty())<p class="note space2">Is one of your systems missing? Tell the backup team. <a href="/settings">Choose what you are told of</a></p>@endif
 `)

@@ -1,7 +1,7 @@
 @import io.holdfast.node.api.*
 @import io.holdfast.portal.*
-@param Stay stay
-@param RestorePages.Restore model
+@param PortalRequest stay
+@param OwnerRestorePages.Restore model
 !{var test = model.test(); var verdict = model.verdict(); var system = model.system(); boolean back = test.result().succeeded();}
 @template.page(stay = stay, title = "Test of " + system.name(), at = "tests", content = @`
   @if(verdict == null)
@@ -10,7 +10,7 @@
       <ul class="steps">
         <li>@template.kit.i("info")As it was on ${stay.date(test.point())}</li>
         @if(back)
-          <li><span class="good">@template.kit.i("check")</span>${Standing.amount(test)}</li>
+          <li><span class="good">@template.kit.i("check")</span>${CertificationLabel.amount(test)}</li>
           <li><span class="good">@template.kit.i("check")</span>Read back and compared by hash<span class="num">all the same</span></li>
       @for(var database : model.databases())<li>@template.kit.i("info")<span><b class="path">${database.path()}</b>: ${database.message()}</span></li>@endfor
           @if(test.program() != null)<li><span class="good">@template.kit.i("check")</span>Started by ${test.program()}<span class="num">without an error</span></li>@endif
@@ -34,7 +34,7 @@
     !{var standing = stay.standing(system); boolean counts = system.verdict() != null && verdict.judgement().equals(system.verdict().judgement());}
     <div class="verdict narrow center ${counts && standing.tone().equals("good") ? "good" : ""}">
       @template.kit.i(verdict.judgement().satisfied() ? "seal" : "mail")
-      <h1>${counts ? standing.title() : "This test has its verdict: " + Standing.said(verdict)}</h1>
+      <h1>${counts ? standing.title() : "This test has its verdict: " + CertificationLabel.said(verdict)}</h1>
       <p>${!counts ? "A later test counts now." : verdict.judgement().satisfied() ? "The verdict " + (standing.daysLeft() > 0 ? "is " : "") + standing.life() + "." : "The backup team is shown that, with your comment, until somebody is satisfied with a new test."}</p>
       <a class="btn" href="/systems/${system.id().toString()}">See the evidence</a>
       @if(!verdict.judgement().satisfied())<a class="btn" href="/systems/${system.id().toString()}/messages">See what they answer</a>@endif

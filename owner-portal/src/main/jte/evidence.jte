@@ -1,9 +1,9 @@
 @import io.holdfast.node.api.*
-@import io.holdfast.web.page.Words
+@import io.holdfast.web.page.PageFormat
 @import io.holdfast.portal.*
-@import io.holdfast.web.model.Strip
-@param Stay stay
-@param EvidencePages.Evidence model
+@import io.holdfast.web.model.DailyStatusChart
+@param PortalRequest stay
+@param AuditEvidencePages.Evidence model
 !{var system = model.system(); var standing = stay.standing(system); var verdict = system.verdict(); var at = "/systems/" + system.id();}
 @template.page(stay = stay, title = "Evidence for " + system.name(), at = "tests", content = @`
   <div class="filters"><span class="end row">
@@ -20,11 +20,11 @@
       !{var test = verdict.judgement().test();}
       <section class="block space2" aria-labelledby="h-last"><header><h2 id="h-last">The last test</h2></header>
         <dl class="kv">
-          <dt>Verdict</dt><dd><b>${Standing.said(verdict)}</b>, signed by ${verdict.by()} at ${Words.exact(verdict.at())}</dd>
+          <dt>Verdict</dt><dd><b>${CertificationLabel.said(verdict)}</b>, signed by ${verdict.by()} at ${PageFormat.exact(verdict.at())}</dd>
           @if(!verdict.judgement().comment().isEmpty())<dt>Comment</dt><dd class="path">${verdict.judgement().comment()}</dd>@endif
-          <dt>Backup</dt><dd class="path">${test.source()}, as it was at ${Words.exact(test.point())}${test.whole() ? "" : "; it does not have all of the system's data"}</dd>
-          <dt>Restored</dt><dd class="path">at ${Words.exact(test.began())}, into ${test.target()}${test.system() == null ? "" : " on " + test.system()}</dd>
-          <dt>Result</dt><dd>${test.result().succeeded() ? Standing.amount(test) + ", " + Words.count(test.warnings(), "warning") : "the test has failed"}${test.compared() ? "; read back, and the same as the backup" : ""}${test.program() == null || !test.result().succeeded() ? "" : "; started by " + test.program()}</dd>
+          <dt>Backup</dt><dd class="path">${test.source()}, as it was at ${PageFormat.exact(test.point())}${test.whole() ? "" : "; it does not have all of the system's data"}</dd>
+          <dt>Restored</dt><dd class="path">at ${PageFormat.exact(test.began())}, into ${test.target()}${test.system() == null ? "" : " on " + test.system()}</dd>
+          <dt>Result</dt><dd>${test.result().succeeded() ? CertificationLabel.amount(test) + ", " + PageFormat.count(test.warnings(), "warning") : "the test has failed"}${test.compared() ? "; read back, and the same as the backup" : ""}${test.program() == null || !test.result().succeeded() ? "" : "; started by " + test.program()}</dd>
           <dt>Hash</dt><dd class="path"><code>${test.root()}</code></dd>
           <dt>Job</dt><dd class="path"><code>${test.job().toString()}</code></dd>
         </dl>
@@ -35,8 +35,8 @@
     @endif
     <section class="block space" aria-labelledby="h-days"><header><h2 id="h-days">Backups</h2><a class="noprint" href="/report?system=${system.id().toString()}">Report</a></header>
       @template.backups.strip(model.history().strip())
-      <p class="soft path">${model.history().strip().isEmpty() ? "" : Strip.label(model.history().strip()) + "."} Of ${String.join(", ", system.sources())}.</p>
+      <p class="soft path">${model.history().strip().isEmpty() ? "" : DailyStatusChart.label(model.history().strip()) + "."} Of ${String.join(", ", system.sources())}.</p>
     </section>
-    <footer class="note block">Owner: ${system.owner()} (${String.join(", ", system.people())}). Made at ${Words.exact(Moment.of(stay.now().toEpochMilli() * 1000))} for ${stay.self().name()}. Each verdict also stands in the cluster's audit log, under its job.</footer>
+    <footer class="note block">Owner: ${system.owner()} (${String.join(", ", system.people())}). Made at ${PageFormat.exact(Moment.of(stay.now().toEpochMilli() * 1000))} for ${stay.self().name()}. Each verdict also stands in the cluster's audit log, under its job.</footer>
   </article>
 `)

@@ -1,6 +1,6 @@
 @import io.holdfast.node.api.*
 @import io.holdfast.portal.*
-@param Stay stay
+@param PortalRequest stay
 @param SignInPages.Form model
 @template.door(stay = stay, title = "Choose your password", action = "/login/first", error = model.error(), content = @`
   <input type="hidden" name="pass" value="${stay.field("pass")}">

@@ -1,9 +1,9 @@
-@import io.holdfast.portal.Hint
+@import io.holdfast.portal.JobFailureHint
 @param io.holdfast.node.api.JobView job
-!{var hints = Hint.of(job);}
+!{var hints = JobFailureHint.of(job);}
 @if(!hints.isEmpty())
   <ul class="steps" aria-label="What went wrong">
     @for(var hint : hints)<li><span class="warn">@template.kit.i("warn")</span><span class="path">${hint.what()}<br><b>${hint.advice()}</b></span></li>@endfor
   </ul>
-  @if(hints.size() == Hint.MOST)<p class="note">These are the first ${Hint.MOST}. The backup team sees all.</p>@endif
+  @if(hints.size() == JobFailureHint.MOST)<p class="note">These are the first ${JobFailureHint.MOST}. The backup team sees all.</p>@endif
 @endif

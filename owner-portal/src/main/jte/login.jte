@@ -1,12 +1,12 @@
 @import io.holdfast.node.api.*
-@import io.holdfast.web.page.Links
+@import io.holdfast.web.page.PageLinks
 @import io.holdfast.portal.*
-@param Stay stay
+@param PortalRequest stay
 @param SignInPages.Form model
 @template.door(stay = stay, title = "Sign in to see your data", action = "/login", error = model.error(), content = @`
   !{String provider = stay.provider();}
   @if(!provider.isEmpty())
-    <a class="btn primary" href="${Links.to("/login/sso", "back", stay.field("back"))}">@template.kit.i("seal")<span class="clip">Continue with ${provider}</span></a>
+    <a class="btn primary" href="${PageLinks.to("/login/sso", "back", stay.field("back"))}">@template.kit.i("seal")<span class="clip">Continue with ${provider}</span></a>
     <p class="or"><span>or</span></p>
   @endif
   <div class="field"><label for="name">Name</label><input id="name" name="name" value="${stay.field("name")}" autocomplete="username" autocapitalize="off" spellcheck="false" required autofocus="${stay.field("name").isEmpty()}"></div>

@@ -1,6 +1,6 @@
 @import io.holdfast.node.api.*
 @import io.holdfast.portal.*
-@param Stay stay
+@param PortalRequest stay
 @param String title
 @param String at
 @param gg.jte.Content content

@@ -1,9 +1,9 @@
 @import io.holdfast.node.api.*
-@import io.holdfast.web.page.Links
-@import io.holdfast.web.page.Words
+@import io.holdfast.web.page.PageLinks
+@import io.holdfast.web.page.PageFormat
 @import io.holdfast.portal.*
-@param Stay stay
-@param Report model
+@param PortalRequest stay
+@param BackupReport model
 !{var total = model.total(); var rated = total.rated(); var lines = model.lines(); var parts = model.parts();}
 !{gg.jte.Content heads = @`<th class="num p2">Backups</th><th class="num">Good</th><th class="num p2">Newly stored</th><th class="num p2">Backup takes</th><th class="num p2">Restores</th><th class="num">Restore takes</th>`;}
 @template.page(stay = stay, title = "Report", at = "report", content = @`
@@ -11,20 +11,20 @@
     <select class="auto" name="system" aria-label="Systems"><option value="">All my systems</option>
       @for(var system : model.systems())<option value="${system.id().toString()}" selected="${system.id().toString().equals(model.chosen())}">${system.name()}</option>@endfor</select>
     <select class="auto" name="days" aria-label="Period">
-      @for(int period : Report.PERIODS)<option value="${period}" selected="${period == model.days()}">Last ${Report.period(period)}</option>@endfor</select>
+      @for(int period : BackupReport.PERIODS)<option value="${period}" selected="${period == model.days()}">Last ${BackupReport.period(period)}</option>@endfor</select>
     <button class="btn">Show</button>
-    <span class="end row"><a class="btn" href="${Links.to("/report.csv", "system", model.chosen(), "days", model.days())}">@template.kit.i("download")CSV</a>
+    <span class="end row"><a class="btn" href="${PageLinks.to("/report.csv", "system", model.chosen(), "days", model.days())}">@template.kit.i("download")CSV</a>
       <button class="btn primary" type="button" data-print>@template.kit.i("print")Print or save as PDF</button></span>
   </form>
   <article class="card report">
-    <header class="head"><div><h1>Backups of ${lines.size() == 1 ? lines.getFirst().system().name() : Words.count(lines.size(), "system")}, last ${Report.period(model.days())}</h1>
+    <header class="head"><div><h1>Backups of ${lines.size() == 1 ? lines.getFirst().system().name() : PageFormat.count(lines.size(), "system")}, last ${BackupReport.period(model.days())}</h1>
       <p>${stay.day(model.first())} to ${stay.day(model.last())}, in days of UTC. For ${stay.self().name()}.</p></div></header>
     @if(!model.complete())<p class="notice warn">@template.kit.i("warn")<span><b>These numbers are not complete.</b> The portal is still fetching jobs from the backup cluster.</span></p>@endif
-    @if(rated.due() > 0)<p class="sentence">Of <b>${Words.count(rated.due(), "backup")}</b>, <b>${rated.percent()}</b> were good.@if(total.restoresFailed() > 0) <b>${Words.count(total.restoresFailed(), "restore")}</b> failed.@elseif(total.restores() > 0) Every restore worked.@endif</p>@endif
+    @if(rated.due() > 0)<p class="sentence">Of <b>${PageFormat.count(rated.due(), "backup")}</b>, <b>${rated.percent()}</b> were good.@if(total.restoresFailed() > 0) <b>${PageFormat.count(total.restoresFailed(), "restore")}</b> failed.@elseif(total.restores() > 0) Every restore worked.@endif</p>@endif
     <div class="figures block space2">
-      <div><span class="label">Good backups</span><b>${rated.percent()}</b><span class="soft">${Words.count(total.failed())} failed, ${Words.count(total.missed())} missed@if(total.cancelled() > 0); ${Words.count(total.cancelled())} cancelled are not counted@endif</span></div>
-      <div><span class="label">At two sites</span><b>${Words.count(total.atBoth())}</b><span class="soft">of ${Words.count(total.good())} good</span></div>
-      <div><span class="label">Restores</span><b>${Words.count(total.restores())} <small>of ${Words.count(total.restores() + total.restoresFailed())}</small></b><span class="soft">${Sizes.of(total.restoredBytes())}, tests among them</span></div>
+      <div><span class="label">Good backups</span><b>${rated.percent()}</b><span class="soft">${PageFormat.count(total.failed())} failed, ${PageFormat.count(total.missed())} missed@if(total.cancelled() > 0); ${PageFormat.count(total.cancelled())} cancelled are not counted@endif</span></div>
+      <div><span class="label">At two sites</span><b>${PageFormat.count(total.atBoth())}</b><span class="soft">of ${PageFormat.count(total.good())} good</span></div>
+      <div><span class="label">Restores</span><b>${PageFormat.count(total.restores())} <small>of ${PageFormat.count(total.restores() + total.restoresFailed())}</small></b><span class="soft">${Sizes.of(total.restoredBytes())}, tests among them</span></div>
       <div><span class="label">Newly stored</span><b>${Sizes.of(total.storedBytes())}</b><span class="soft">without what was there</span></div>
     </div>
     @if(!lines.isEmpty() && !lines.getFirst().strip().isEmpty())
@@ -55,6 +55,6 @@
     @if(!model.verdicts().isEmpty())
       <section class="block" aria-labelledby="h-tests"><header><h2 id="h-tests">${model.chosen().isEmpty() ? "The last restore test of each" : "Restore tests"}</h2></header>@template.verdicts(stay, model.verdicts())</section>
     @endif
-    <footer class="note block">Made at ${Words.exact(Moment.of(stay.now().toEpochMilli() * 1000))} from this portal's statistics. Each verdict also stands in the cluster's audit log.</footer>
+    <footer class="note block">Made at ${PageFormat.exact(Moment.of(stay.now().toEpochMilli() * 1000))} from this portal's statistics. Each verdict also stands in the cluster's audit log.</footer>
   </article>
 `)

@@ -1,9 +1,9 @@
 @import io.holdfast.node.api.*
-@import io.holdfast.web.page.Words
+@import io.holdfast.web.page.PageFormat
 @import io.holdfast.portal.*
-@import io.holdfast.web.model.JobStep
-@param Stay stay
-@param RestorePages.Restore model
+@import io.holdfast.web.model.RestoreJobStep
+@param PortalRequest stay
+@param OwnerRestorePages.Restore model
 !{var step = model.step(); var job = step.job(); var chosen = step.plan().selection(); var counted = step.counted().orElse(null);}
 @template.page(stay = stay, title = "Check", at = model.isTest() ? "tests" : "data", live = step.isRunning() ? "1" : null, content = @`
   <form class="narrow center stack" method="post" action="/jobs/${job.id().toString()}/start">@template.kit.csrf(stay)
@@ -15,11 +15,11 @@
     @else
       @if(counted != null)
         <ul class="steps">
-          <li>@template.kit.i("info")${Words.count(counted.files(), "file")} to write<span class="num">${Sizes.of(counted.bytes())}</span></li>
+          <li>@template.kit.i("info")${PageFormat.count(counted.files(), "file")} to write<span class="num">${Sizes.of(counted.bytes())}</span></li>
           @if(counted.free() >= counted.bytes())<li><span class="good">@template.kit.i("check")</span>There is room<span class="num">${Sizes.of(counted.free())} free</span></li>
           @else<li><span class="warn">@template.kit.i("warn")</span>There may not be enough room<span class="num">${counted.free() < 0 ? "unknown" : Sizes.of(counted.free()) + " free"}</span></li>@endif
-          @if(counted.kept() > 0)<li>@template.kit.i("info")${Words.count(counted.kept(), "file")} left untouched</li>@endif
-          @if(step.replaces())<li><span class="warn">@template.kit.i("warn")</span>${Words.count(counted.replaced(), "file")} would be overwritten<span class="num">this cannot be taken back</span></li>
+          @if(counted.kept() > 0)<li>@template.kit.i("info")${PageFormat.count(counted.kept(), "file")} left untouched</li>@endif
+          @if(step.replaces())<li><span class="warn">@template.kit.i("warn")</span>${PageFormat.count(counted.replaced(), "file")} would be overwritten<span class="num">this cannot be taken back</span></li>
           @else<li><span class="good">@template.kit.i("check")</span>Nothing is overwritten</li>@endif
           @if(!counted.caution().isEmpty() && job.state() == JobView.State.COMPLETE)<li><span class="warn">@template.kit.i("warn")</span><span>Its agent says: ${counted.caution()}</span></li>@endif
         </ul>
@@ -27,7 +27,7 @@
       @template.hints(job)
       @if(step.replaces() && !step.files().isEmpty())
         <ul class="steps" aria-label="Files">@for(var line : step.files())<li>@template.kit.i("file")<span class="path">${line.path()} <span class="soft">${line.message()}</span></span></li>@endfor</ul>
-        @if(step.files().size() == JobStep.ROWS)<p class="note">These are the first ${JobStep.ROWS}.</p>@endif
+        @if(step.files().size() == RestoreJobStep.ROWS)<p class="note">These are the first ${RestoreJobStep.ROWS}.</p>@endif
       @endif
       @if(model.mayStart() && step.replaces())<label class="choice"><input type="checkbox" name="overwrite" required><span>Overwrite them</span><small>What they hold now is lost, unless it was backed up.</small></label>@endif
       <div class="row">

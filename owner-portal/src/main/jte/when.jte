@@ -1,6 +1,6 @@
 @import io.holdfast.node.api.*
-@import io.holdfast.web.page.Words
+@import io.holdfast.web.page.PageFormat
 @import io.holdfast.portal.*
-@param Stay stay
+@param PortalRequest stay
 @param Moment at
-<time datetime="${at.iso()}" title="${Words.exact(at)}">${stay.when(at)}</time>
+<time datetime="${at.iso()}" title="${PageFormat.exact(at)}">${stay.when(at)}</time>

@@ -1,6 +1,6 @@
 @import io.holdfast.node.api.*
 @import io.holdfast.portal.*
-@param Stay stay
+@param PortalRequest stay
 @param OwnerApi.Owned system
 @param java.util.List<OwnerApi.Owned> others
 <fieldset class="stack tight"><legend>Where to</legend>

@@ -1,5 +1,5 @@
 @import io.holdfast.web.page.SignInForms
-@param io.holdfast.web.page.Exchange visit
+@param io.holdfast.web.page.WebExchange visit
 @param SignInForms.Scan model
 <div class="head"><div><p class="crumb"><a href="/account">Account</a></p><h1>Three steps to a second factor</h1><p>Nothing changes before the last one.</p></div></div>
 @template.accounts.wrong(model.error())

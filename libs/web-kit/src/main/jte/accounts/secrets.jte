@@ -1,7 +1,7 @@
 @import io.holdfast.node.api.*
-@import io.holdfast.web.page.Exchange
-@import io.holdfast.web.page.Words
-@param Exchange visit
+@import io.holdfast.web.page.WebExchange
+@import io.holdfast.web.page.PageFormat
+@param WebExchange visit
 @param String name
 @param AccountView.Way way
 @param long spares
@@ -20,7 +20,7 @@
     @if(on)
       <form class="stack secrets" method="post" action="/account/factor/off">
         @template.kit.csrf(visit)
-        <p>You have ${Words.count(spares, "spare code")} left. For a new phone or new codes, turn it off and on again.</p>
+        <p>You have ${PageFormat.count(spares, "spare code")} left. For a new phone or new codes, turn it off and on again.</p>
         <div class="field"><label for="off">Your password</label><input id="off" name="password" type="password" autocomplete="current-password" required></div>
         <div><button class="btn">Turn the second factor off</button></div>
       </form>

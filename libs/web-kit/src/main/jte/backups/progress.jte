@@ -1,5 +1,5 @@
 @import io.holdfast.node.api.*
-@import io.holdfast.web.model.JobWords
+@import io.holdfast.web.model.JobLabels
 @param JobSearchApi.Row job
 @param String look = null
-<progress class="${look}" max="1" value="${job.part()}" aria-label="${JobWords.title(job)}"></progress>
+<progress class="${look}" max="1" value="${job.part()}" aria-label="${JobLabels.title(job)}"></progress>

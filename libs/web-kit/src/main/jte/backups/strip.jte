@@ -1,8 +1,8 @@
-@import io.holdfast.web.model.Strip
+@import io.holdfast.web.model.DailyStatusChart
 @param String days
 @param String look = "strip"
 @if(days.isEmpty())
   <span class="soft">unknown</span>
 @else
-  <svg class="${look}" viewBox="0 0 ${days.length() * Strip.STEP} 18" preserveAspectRatio="none" role="img" aria-label="${Strip.label(days)}">@for(var day : Strip.Day.values())<path class="${day.look()}" d="${day.path(days)}"/>@endfor</svg>
+  <svg class="${look}" viewBox="0 0 ${days.length() * DailyStatusChart.STEP} 18" preserveAspectRatio="none" role="img" aria-label="${DailyStatusChart.label(days)}">@for(var day : DailyStatusChart.Day.values())<path class="${day.look()}" d="${day.path(days)}"/>@endfor</svg>
 @endif

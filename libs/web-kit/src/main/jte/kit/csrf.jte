@@ -1,2 +1,2 @@
-@param io.holdfast.web.page.Exchange visit
+@param io.holdfast.web.page.WebExchange visit
 <input type="hidden" name="csrf" value="${visit.csrf()}">

@@ -1,10 +1,10 @@
 @import io.holdfast.node.api.*
 @import io.holdfast.node.console.*
-@import io.holdfast.web.page.Links
+@import io.holdfast.web.page.PageLinks
 @import io.holdfast.node.console.accounts.*
 @import io.holdfast.standard.Permission
 @import io.holdfast.standard.Rights
-@param Visit visit
+@param ConsoleRequest visit
 @param AccessPage model
 !{boolean admin = visit.rights().isAdministrator();}
 !{boolean revokes = visit.rights().may(Permission.REVOKE);}
@@ -56,7 +56,7 @@
     <p class="soft">Off. People can sign in with the company's account, by OpenID Connect.</p>
   @else
     !{var sso = model.provider().get();}
-    <header><h2 id="h-sso">Single sign-on</h2>@if(admin)<span class="row"><a href="${Links.to("/do/sso/set", "0", sso.issuer(), "client-id", sso.client(), "name-claim", sso.nameClaim(), "key-claim", sso.keyClaim(), "back", "/access")}">Set it anew</a><a href="/do/sso/remove?back=/access">Turn it off</a></span>@endif</header>
+    <header><h2 id="h-sso">Single sign-on</h2>@if(admin)<span class="row"><a href="${PageLinks.to("/do/sso/set", "0", sso.issuer(), "client-id", sso.client(), "name-claim", sso.nameClaim(), "key-claim", sso.keyClaim(), "back", "/access")}">Set it anew</a><a href="/do/sso/remove?back=/access">Turn it off</a></span>@endif</header>
     <p class="access">People sign in at <code>${sso.issuer()}</code>, and are known by the claim <code>${sso.nameClaim()}</code>. Only those who are listed above get in.</p>
     @if(model.users().stream().anyMatch(u -> u.way() == AccountView.Way.SIGN_ON))
       <p class="soft space">Whoever steals a node can act as each user whose key is with the nodes. With a key claim, the provider keeps what opens it.</p>

@@ -1,7 +1,7 @@
 @import io.holdfast.node.api.*
 @import io.holdfast.node.console.*
 @import io.holdfast.node.console.accounts.*
-@param Visit visit
+@param ConsoleRequest visit
 @param LoginPages.Form model
 @template.accounts.door(visit = visit, title = "Type the code of your app", action = "/login/code", error = model.error(), content = @`
   <input type="hidden" name="ticket" value="${model.subject()}">

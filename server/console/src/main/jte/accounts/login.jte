@@ -1,12 +1,12 @@
 @import io.holdfast.node.api.*
 @import io.holdfast.node.console.*
-@import io.holdfast.web.page.Links
+@import io.holdfast.web.page.PageLinks
 @import io.holdfast.node.console.accounts.*
-@param Visit visit
+@param ConsoleRequest visit
 @param LoginPages.Form model
 @template.accounts.door(visit = visit, title = "Sign in to the console", action = "/login", error = model.error(), content = @`
   @if(!model.subject().isEmpty())
-    <a class="btn primary" href="${Links.to("/login/sso", "back", visit.field("back"))}">@template.kit.i("seal")<span class="clip">Continue with ${model.subject()}</span></a>
+    <a class="btn primary" href="${PageLinks.to("/login/sso", "back", visit.field("back"))}">@template.kit.i("seal")<span class="clip">Continue with ${model.subject()}</span></a>
     <p class="or"><span>or</span></p>
   @endif
   <div class="field"><label for="name">Name</label><input id="name" name="name" value="${visit.field("name")}" autocomplete="username" autocapitalize="off" spellcheck="false" required autofocus="${visit.field("name").isEmpty()}"></div>

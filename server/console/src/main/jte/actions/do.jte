@@ -1,14 +1,14 @@
 @import io.holdfast.node.cli.*
 @import io.holdfast.node.console.*
 @import io.holdfast.node.console.actions.*
-@param Visit visit
-@param Doing model
+@param ConsoleRequest visit
+@param CommandPage model
 !{var form = model.form();}
 !{var outcome = model.outcome();}
-!{var path = Commands.path(model.offer());}
+!{var path = CommandRunner.path(model.offer());}
 !{var back = model.back().isEmpty() ? "/do" : model.back();}
-!{var running = model.is(Run.State.RUNNING);}
-!{var confirming = model.is(Run.State.UNCONFIRMED);}
+!{var running = model.is(CommandRun.State.RUNNING);}
+!{var confirming = model.is(CommandRun.State.UNCONFIRMED);}
 @template.kit.page(visit = visit, title = model.title(), content = @`
 <div class="head"><div><a class="crumb" href="/do">All commands</a>
   <h1>@if(outcome != null)<span class="${outcome.state().tone()}">@template.kit.tone(outcome.state().tone())</span> @endif${model.title()}</h1>
@@ -34,7 +34,7 @@
       <span class="note">You may leave this page. What it has begun in the cluster goes on in any case.</span></form>
   @elseif(form == null)
     <div class="row"><a class="btn primary" href="${back}">Continue</a>
-      @if(model.is(Run.State.WAITING))<a class="btn" href="/approvals">Approvals</a>@endif
+      @if(model.is(CommandRun.State.WAITING))<a class="btn" href="/approvals">Approvals</a>@endif
       @if(!run.isCut() && !run.result().isBlank())<a class="btn" href="${run.address("")}&amp;download=result">@template.kit.i("download")Download</a>@endif</div>
   @endif
 @endif

@@ -1,33 +1,33 @@
 @import io.holdfast.node.cli.*
 @import io.holdfast.node.console.*
 @import io.holdfast.node.console.actions.*
-@param Visit visit
-@param Form.Field field
+@param ConsoleRequest visit
+@param CommandForm.Field field
 !{var input = field.input();}
 !{var id = "f-" + input.key();}
 !{var help = id + "-help";}
-@if(!field.was().isEmpty())<input type="hidden" name="${Form.WAS + input.key()}" value="${field.was()}">@endif
+@if(!field.was().isEmpty())<input type="hidden" name="${CommandForm.WAS + input.key()}" value="${field.was()}">@endif
 <div class="field">
   @if(input.isTicked())
     <label><input type="checkbox" name="${input.key()}" value="true" checked="${field.value().equals("true")}" aria-describedby="${help}"> ${input.label()}</label>
   @else
     <div class="row apart"><label class="label" for="${id}">${input.label()}</label>@if(input.required())<span class="note" aria-hidden="true">required</span>@endif</div>
-    @if(input.form() == Input.Form.SECRET)
+    @if(input.form() == FormField.Form.SECRET)
       <input type="password" id="${id}" name="${input.key()}" required="${input.required()}" autocomplete="new-password" aria-describedby="${help}">
     @elseif(field.isChosen())
       <select id="${id}" name="${input.key()}" required="${input.required()}" aria-describedby="${help}">
         <option value="">${input.required() ? "Choose…" : "(default)"}</option>
         @for(var option : field.options())<option value="${option}" selected="${option.equals(field.value())}">${option}</option>@endfor
       </select>
-    @elseif(input.form() == Input.Form.TEXT)
+    @elseif(input.form() == FormField.Form.TEXT)
       <input id="${id}" name="${input.key()}" value="${field.value()}" required="${input.required()}" placeholder="${input.pattern()}" list="${field.options().isEmpty() ? null : id + "-list"}" autocomplete="off" autocapitalize="off" spellcheck="false" aria-describedby="${help}">
       @if(!field.options().isEmpty())<datalist id="${id}-list">@for(var option : field.options())<option value="${option}"></option>@endfor</datalist>@endif
     @else
-      <textarea class="mono" id="${id}" name="${input.key()}" rows="${input.form() == Input.Form.FILE ? 14 : 3}" required="${input.required()}" autocapitalize="off" spellcheck="false" aria-describedby="${help}">${field.value()}</textarea>
+      <textarea class="mono" id="${id}" name="${input.key()}" rows="${input.form() == FormField.Form.FILE ? 14 : 3}" required="${input.required()}" autocapitalize="off" spellcheck="false" aria-describedby="${help}">${field.value()}</textarea>
     @endif
   @endif
   <div class="note" id="${help}">${input.help()}
-    @if(input.form() == Input.Form.FILE) Paste its content here.@endif
+    @if(input.form() == FormField.Form.FILE) Paste its content here.@endif
     @if(input.isPassphrase())<p class="warn">@template.kit.i("warn") Node ${visit.place().node()} sees the passphrase, which opens every backup. It does not keep it; but whoever has broken into that node can. If in doubt, run the command on your own machine.</p>@endif
   </div>
 </div>

@@ -1,18 +1,18 @@
 @import io.holdfast.node.cli.*
 @import io.holdfast.node.console.*
 @import io.holdfast.node.console.actions.*
-@param Visit visit
-@param Form form
+@param ConsoleRequest visit
+@param CommandForm form
 @param boolean unfolded = false
 @param gg.jte.Content buttons
 @template.kit.csrf(visit)
 @if(!form.unknown().isEmpty())<div class="notice warn">@template.kit.i("warn")<div><b>Names and present values cannot be shown.</b> ${form.unknown()}</div></div>@endif
 @if(form.offer().edits())<input type="hidden" name="0" value="${form.fields().getFirst().value()}">@endif
-@for(var field : form.shown(false))@if(field.input().key().equals(Input.ROLES))@template.actions.roles(field)@else@template.actions.field(visit, field)@endif@endfor
+@for(var field : form.shown(false))@if(field.input().key().equals(FormField.ROLES))@template.actions.roles(field)@else@template.actions.field(visit, field)@endif@endfor
 @if(!form.shown(true).isEmpty())
   <details class="fold" open="${unfolded}"><summary>More options</summary><div class="stack space">
-    @for(var field : form.shown(true))@if(field.input().key().equals(Input.ROLES))@template.actions.roles(field)@else@template.actions.field(visit, field)@endif@endfor
+    @for(var field : form.shown(true))@if(field.input().key().equals(FormField.ROLES))@template.actions.roles(field)@else@template.actions.field(visit, field)@endif@endfor
   </div></details>
 @endif
 ${buttons}
-<div hx-get="${Commands.path(form.offer())}?preview=1" hx-trigger="input from:#command delay:200ms" hx-include="#command" hx-params="${form.previewed().isEmpty() ? "none" : form.previewed()}">@template.kit.cli(form.line())</div>
+<div hx-get="${CommandRunner.path(form.offer())}?preview=1" hx-trigger="input from:#command delay:200ms" hx-include="#command" hx-params="${form.previewed().isEmpty() ? "none" : form.previewed()}">@template.kit.cli(form.line())</div>

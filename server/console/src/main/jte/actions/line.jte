@@ -1,3 +1,3 @@
-@param io.holdfast.node.console.Visit visit
+@param io.holdfast.node.console.ConsoleRequest visit
 @param String model
 @template.kit.cli(model)

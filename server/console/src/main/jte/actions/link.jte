@@ -1,9 +1,9 @@
 @import io.holdfast.node.console.*
-@import io.holdfast.web.page.Links
-@param Visit visit
+@import io.holdfast.web.page.PageLinks
+@param ConsoleRequest visit
 @param String words
 @param String label
 @param String name = ""
 @param String look = "btn"
 <%-- Leads to the form of a command and back here, for those who may run it. --%>
-@if(Commands.may(visit, words))<a class="${look}" href="${Links.to("/do/" + words.replace(' ', '/'), "0", name, "back", visit.request().getPath())}">${label}@if(!name.isEmpty())<span class="sr"> ${name}</span>@endif</a>@endif
+@if(CommandRunner.may(visit, words))<a class="${look}" href="${PageLinks.to("/do/" + words.replace(' ', '/'), "0", name, "back", visit.request().getPath())}">${label}@if(!name.isEmpty())<span class="sr"> ${name}</span>@endif</a>@endif

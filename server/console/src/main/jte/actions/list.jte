@@ -1,11 +1,11 @@
 @import io.holdfast.node.cli.*
 @import io.holdfast.node.console.*
-@import io.holdfast.web.page.Words
-@param Visit visit
-@param java.util.List<Run> model
-!{var offers = Offer.all().stream().filter(o -> Commands.may(visit, o.words())).toList();}
+@import io.holdfast.web.page.PageFormat
+@param ConsoleRequest visit
+@param java.util.List<CommandRun> model
+!{var offers = ConsoleCommand.all().stream().filter(o -> CommandRunner.may(visit, o.words())).toList();}
 @template.kit.page(visit = visit, title = "All commands", content = @`
-<div class="head"><div><h1>You can run ${Words.count(offers.size(), "command")} here</h1><p>Each form runs the very command that it shows, with your key and your rights.</p></div></div>
+<div class="head"><div><h1>You can run ${PageFormat.count(offers.size(), "command")} here</h1><p>Each form runs the very command that it shows, with your key and your rights.</p></div></div>
 @if(!model.isEmpty())
   <section class="block" id="runs" data-live aria-labelledby="runs-title"><header><h2 id="runs-title">Yours, lately</h2><span class="soft">on node ${visit.place().node()}; nobody else sees them</span></header>
     <ul class="steps">@for(var run : model)
@@ -13,13 +13,13 @@
     @endfor</ul></section>
 @endif
 <div class="commands">
-  @for(var section : offers.stream().map(Offer::section).distinct().toList())
+  @for(var section : offers.stream().map(ConsoleCommand::section).distinct().toList())
     <section class="block"><header><h2>${section}</h2></header><ul>
-      @for(var offer : offers.stream().filter(o -> o.section().equals(section)).toList())<li><a href="${Commands.path(offer)}">${offer.title()} <code class="soft">${offer.words()}</code></a></li>@endfor
+      @for(var offer : offers.stream().filter(o -> o.section().equals(section)).toList())<li><a href="${CommandRunner.path(offer)}">${offer.title()} <code class="soft">${offer.words()}</code></a></li>@endfor
     </ul></section>
   @endfor
 </div>
 <details class="block fold"><summary>What needs a shell, and why</summary><dl class="kv space">
-  @for(var command : Offer.excluded().entrySet())<dt><code>${command.getKey()}</code></dt><dd>${command.getValue()}</dd>@endfor
+  @for(var command : ConsoleCommand.excluded().entrySet())<dt><code>${command.getKey()}</code></dt><dd>${command.getValue()}</dd>@endfor
 </dl></details>
 `)

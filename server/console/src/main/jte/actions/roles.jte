@@ -1,10 +1,10 @@
 @import io.holdfast.node.console.actions.*
 @import io.holdfast.standard.Rights.Role
-@param Form.Field field
-!{var key = field.input().key(); var roles = Roles.of(java.util.List.of(field.value()));}
+@param CommandForm.Field field
+!{var key = field.input().key(); var roles = RolesField.of(java.util.List.of(field.value()));}
 <fieldset class="field"><legend>Roles</legend>
   @for(var role : Role.values())
-    <label class="choice"><input type="checkbox" name="${key}" value="${role.word()}" checked="${roles.has(role)}"><b>${Roles.label(role)}</b><small class="soft">${Roles.about(role)}</small></label>
+    <label class="choice"><input type="checkbox" name="${key}" value="${role.word()}" checked="${roles.has(role)}"><b>${RolesField.label(role)}</b><small class="soft">${RolesField.about(role)}</small></label>
   @endfor
 </fieldset>
 <div class="field"><label class="label" for="f-scoped">Roles for some clients only</label>

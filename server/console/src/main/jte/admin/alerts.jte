@@ -1,21 +1,21 @@
 @import io.holdfast.node.console.*
-@import io.holdfast.web.page.Links
+@import io.holdfast.web.page.PageLinks
 @import io.holdfast.node.console.admin.*
 @import io.holdfast.standard.Permission
-@param Visit visit
+@param ConsoleRequest visit
 @param AlertsPage model
-!{var admin = visit.rights().may(Permission.ADMINISTER); var needs = Rows.of(model.needs(), visit.field("things"));}
+!{var admin = visit.rights().may(Permission.ADMINISTER); var needs = ListSlice.of(model.needs(), visit.field("things"));}
 @template.kit.page(visit = visit, title = "Alerts", content = @`
 <div class="head">
   <div id="head" data-live><h1>${model.title()}</h1><p>As node ${visit.status().node()} sees it. People are told once when something begins, and once when it is over.</p></div>
   <div class="row">@template.kit.cli("holdfast status")
-    @if(admin)<a class="btn primary" href="${Links.to("/do/alert/add", "back", "/alerts")}">@template.kit.i("plus")Add an alert…</a>@endif</div>
+    @if(admin)<a class="btn primary" href="${PageLinks.to("/do/alert/add", "back", "/alerts")}">@template.kit.i("plus")Add an alert…</a>@endif</div>
 </div>
 <section class="block" id="things" data-live><header><h2>Needs somebody</h2></header>
   @if(needs.total() == 0)<p class="soft">Nothing. A failed or missed backup, a silent node or a full disk would stand here.</p>@else
     <ul class="steps asks">
       @for(var need : needs.shown())
-        !{var todo = Todo.of(need);}
+        !{var todo = ActionItem.of(need);}
         <li><span class="warn">@template.kit.i("warn")</span><div><p>${todo.text()}.</p>@template.kit.cli(need.next())</div>
           @if(!todo.page().equals("/alerts"))<a class="btn" href="${todo.page()}">${todo.button()}</a>@endif</li>
       @endfor
@@ -24,7 +24,7 @@
   @endif
 </section>
 @if(model.routes().isPresent())
-  !{var ways = Rows.of(model.routes().get(), visit.field("alerts"));}
+  !{var ways = ListSlice.of(model.routes().get(), visit.field("alerts"));}
   <section class="block" id="alerts" data-live><header><h2>Who is told</h2>@template.kit.cli("holdfast alert list")</header>
     @if(ways.total() == 0)
       <div class="empty">@template.kit.i("mail")<h3>Nobody is told</h3><p>Until there is an alert, a failed backup is seen only by whoever looks. An alert goes by mail, Slack, Teams, a webhook or a program.</p></div>
@@ -37,7 +37,7 @@
             <td class="p2">${way.tells()}</td>
             <td><div class="row">
               @if(visit.rights().may(Permission.MAINTAIN))<form class="end" method="post" action="/alerts/test">@template.kit.csrf(visit)<input type="hidden" name="alert" value="${way.name()}"><button class="btn">Send a test<span class="sr"> by ${way.name()}</span></button></form>@endif
-              @if(admin)<a class="btn quiet" href="${Links.to("/do/alert/set", "0", way.name(), "back", "/alerts")}">Change…</a><a class="btn quiet" href="${Links.to("/do/alert/remove", "0", way.name(), "back", "/alerts")}">Remove…</a>@endif
+              @if(admin)<a class="btn quiet" href="${PageLinks.to("/do/alert/set", "0", way.name(), "back", "/alerts")}">Change…</a><a class="btn quiet" href="${PageLinks.to("/do/alert/remove", "0", way.name(), "back", "/alerts")}">Remove…</a>@endif
             </div></td></tr>
         @endfor
         </tbody>

@@ -1,15 +1,15 @@
 @import io.holdfast.node.console.*
-@import io.holdfast.web.page.Links
-@import io.holdfast.web.page.Words
+@import io.holdfast.web.page.PageLinks
+@import io.holdfast.web.page.PageFormat
 @import io.holdfast.node.console.admin.*
-@param Visit visit
+@param ConsoleRequest visit
 @param AuditLogPage model
 !{var asked = model.asked(); var found = model.found();}
 @template.kit.page(visit = visit, title = "Audit log", content = @`
 <div class="head">
   <div id="head" data-live><h1>${model.title()}</h1><p>Who did what, from where, with what result. Each entry is chained to the one before.</p></div>
   <div class="row">@template.kit.cli(asked.command())
-    <a class="btn" href="${Links.to("/do/audit/export", "back", "/audit")}">@template.kit.i("download")Export…</a>
+    <a class="btn" href="${PageLinks.to("/do/audit/export", "back", "/audit")}">@template.kit.i("download")Export…</a>
     <form method="post" action="/audit/proof">@template.kit.csrf(visit)<button class="btn primary">@template.kit.i("seal")Verify every copy</button></form>
   </div>
 </div>
@@ -30,14 +30,14 @@
   @if(!found.noted().isEmpty())<div class="notice">@template.kit.i("clock")<div>What has no number is kept by node ${found.node()} alone. It enters when a node leads; a sum, within five minutes.</div></div>@endif
   @if(model.rows().isEmpty())
     <div class="empty">@template.kit.i("search")<h2>${asked.isPlain() ? "Nothing is noted yet" : "No entry matches"}</h2>
-      <p>@if(asked.isPlain())Every change, restore and log-in will stand here.@elseif(found.next() != null)None back to entry ${Words.count(found.next())}. Older ones were not searched yet.@else Look at a longer time, or take a filter away.@endif</p></div>
+      <p>@if(asked.isPlain())Every change, restore and log-in will stand here.@elseif(found.next() != null)None back to entry ${PageFormat.count(found.next())}. Older ones were not searched yet.@else Look at a longer time, or take a filter away.@endif</p></div>
   @else
     <table>
       <thead><tr><th class="p3">No.</th><th>Who</th><th>What</th><th class="p2">From</th><th>Result</th></tr></thead>
       <tbody>
       @for(var entry : model.rows())
         <tr><td class="p3 soft">${entry.number() == 0 ? "–" : Long.toString(entry.number())}</td>
-          <td><a href="${Links.to("/audit", "who", entry.who())}">${entry.who().isEmpty() ? "(nobody)" : entry.who()}</a><small class="nowrap">@template.kit.time(visit, entry.time())</small></td>
+          <td><a href="${PageLinks.to("/audit", "who", entry.who())}">${entry.who().isEmpty() ? "(nobody)" : entry.who()}</a><small class="nowrap">@template.kit.time(visit, entry.time())</small></td>
           <td class="anywhere">${entry.action()} <b>${entry.subject()}</b><small>${entry.remarks()}</small></td>
           <td class="p2">${entry.where()}<small class="nowrap">${entry.node().isEmpty() ? "the record" : "at node " + entry.node()}</small></td>
           <td>@if(entry.result().equals("done"))<span class="state soft">@template.kit.i("check")done</span>@else@template.kit.badge(AuditLogPage.tone(entry), entry.result())@endif</td></tr>

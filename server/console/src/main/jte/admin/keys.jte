@@ -1,20 +1,20 @@
 @import io.holdfast.node.console.*
-@import io.holdfast.web.page.Links
-@import io.holdfast.web.page.Words
+@import io.holdfast.web.page.PageLinks
+@import io.holdfast.web.page.PageFormat
 @import io.holdfast.node.console.admin.*
 @import io.holdfast.standard.Permission
-@param Visit visit
+@param ConsoleRequest visit
 @param KeysPage model
 !{var admin = visit.rights().may(Permission.ADMINISTER);}
-!{var keys = Rows.of(java.util.List.copyOf(model.keys().keySet()), visit.field("keys"));}
-!{var invitations = Rows.of(model.invitations(), visit.field("invitations"));}
-!{var certificates = Rows.of(model.certificates(), visit.field("certificates"));}
-!{var revocations = Rows.of(model.revocations(), visit.field("revocations"));}
+!{var keys = ListSlice.of(java.util.List.copyOf(model.keys().keySet()), visit.field("keys"));}
+!{var invitations = ListSlice.of(model.invitations(), visit.field("invitations"));}
+!{var certificates = ListSlice.of(model.certificates(), visit.field("certificates"));}
+!{var revocations = ListSlice.of(model.revocations(), visit.field("revocations"));}
 @template.kit.page(visit = visit, title = "Keys", content = @`
 <div class="head">
   <div id="head" data-live><h1>${model.title()}</h1><p>Those of agents are renewed by themselves. All others need the passphrase, and warn a month before.</p></div>
   <div class="row">@template.kit.cli("holdfast certificates")
-    @if(admin)<a class="btn" href="${Links.to("/do/certificates/renew", "back", "/keys")}">Renew certificates…</a>@endif</div>
+    @if(admin)<a class="btn" href="${PageLinks.to("/do/certificates/renew", "back", "/keys")}">Renew certificates…</a>@endif</div>
 </div>
 <div class="cols">
   <section class="block" id="keys" data-live><header><h2>Keys</h2>@template.kit.cli("holdfast key list")</header>
@@ -24,13 +24,13 @@
         <thead><tr><th>Key</th><th class="num">Clients</th></tr></thead>
         <tbody>
         @for(var key : keys.shown())
-          <tr><td class="anywhere"><b>${key}</b> @if(admin && model.isSpare(key))<a class="btn quiet" href="${Links.to("/do/key/remove", "0", key, "back", "/keys")}">Remove…</a>@endif</td><td class="num">${Words.count(model.keys().getOrDefault(key, 0))}</td></tr>
+          <tr><td class="anywhere"><b>${key}</b> @if(admin && model.isSpare(key))<a class="btn quiet" href="${PageLinks.to("/do/key/remove", "0", key, "back", "/keys")}">Remove…</a>@endif</td><td class="num">${PageFormat.count(model.keys().getOrDefault(key, 0))}</td></tr>
         @endfor
         </tbody>
       </table>
       @template.admin.more(visit, keys, "keys")
     @endif
-    @if(admin)<div class="row space"><a class="btn" href="${Links.to("/do/key/check", "back", "/keys")}">Try the passphrase…</a><a class="btn quiet" href="${Links.to("/do/key/add", "back", "/keys")}">Add a key…</a></div>@endif
+    @if(admin)<div class="row space"><a class="btn" href="${PageLinks.to("/do/key/check", "back", "/keys")}">Try the passphrase…</a><a class="btn quiet" href="${PageLinks.to("/do/key/add", "back", "/keys")}">Add a key…</a></div>@endif
   </section>
   <section class="block" id="invitations" data-live><header><h2>Invitations</h2>@template.kit.cli("holdfast invitation list")</header>
     @if(invitations.total() == 0)<p class="soft">${admin ? "Nobody is waited for." : "None that you may see."} Who was given a line to paste stands here until they have joined.</p>@else
@@ -39,7 +39,7 @@
         <tbody>
         @for(var one : invitations.shown())
           <tr><td class="anywhere"><b>${one.name()}</b><small>by ${one.by()}; ${KeysPage.state(one, visit.now())}</small></td><td>@template.kit.time(visit, KeysPage.end(one))</td>
-            <td class="num">@if(Commands.may(visit, "invitation withdraw"))<a class="btn quiet" href="${Links.to("/do/invitation/withdraw", "0", one.name(), "back", "/keys")}">Withdraw…</a>@endif</td></tr>
+            <td class="num">@if(CommandRunner.may(visit, "invitation withdraw"))<a class="btn quiet" href="${PageLinks.to("/do/invitation/withdraw", "0", one.name(), "back", "/keys")}">Withdraw…</a>@endif</td></tr>
         @endfor
         </tbody>
       </table>

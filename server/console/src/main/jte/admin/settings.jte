@@ -1,8 +1,8 @@
 @import io.holdfast.node.console.*
-@import io.holdfast.web.page.Links
+@import io.holdfast.web.page.PageLinks
 @import io.holdfast.node.console.admin.*
 @import io.holdfast.standard.Permission
-@param Visit visit
+@param ConsoleRequest visit
 @param SettingsPage model
 !{var status = visit.status(); var takeover = SettingsPage.takeover(status);}
 !{var admin = visit.rights().may(Permission.ADMINISTER); var moves = visit.rights().may(Permission.MOVE);}
@@ -10,7 +10,7 @@
 <div class="head"><div id="head" data-live><h1>${SettingsPage.title(status)}</h1><p>These settings hold for the whole cluster.</p></div></div>
 @template.kit.error(model.error())
 <div class="cols">
-  <section class="block"><header><h2>Ack policy</h2>@template.kit.cli(Links.command("ack-policy", status.ackPolicy()))</header>
+  <section class="block"><header><h2>Ack policy</h2>@template.kit.cli(PageLinks.command("ack-policy", status.ackPolicy()))</header>
     @if(!status.ackPolicyBinds())<div class="notice warn">@template.kit.i("warn")<div>The other site is lost, so nothing is refused until both are level again.</div></div>@endif
     <form class="stack" method="post" action="/settings">@template.kit.csrf(visit)
       <fieldset class="stack tight" disabled="${!admin}"><legend>When the other site does not answer</legend>
@@ -24,11 +24,11 @@
     </form>
   </section>
   <section class="block"><header><h2>Automatic failover</h2>
-    @if(status.autoFailover() != null)@template.kit.cli(takeover.equals("off") ? "holdfast auto-failover off" : Links.command("auto-failover", "on", "--requires", takeover))@endif</header>
+    @if(status.autoFailover() != null)@template.kit.cli(takeover.equals("off") ? "holdfast auto-failover off" : PageLinks.command("auto-failover", "on", "--requires", takeover))@endif</header>
     @if(status.autoFailover() == null)
       <p><b>Off: there is no witness.</b> Two sites alone cannot tell a lost site from a cut line, so a person decides. With a small node at a third place, DR can take over by itself.</p>
       @if(admin)!{var lacks = status.replication().equals("NONE") ? "dr" : "witness";}
-        <div class="row space"><a class="btn" href="${Links.to("/do/site/add", "0", lacks, "back", "/settings")}">${lacks.equals("dr") ? "Add a DR site first…" : "Add a witness…"}</a></div>@endif
+        <div class="row space"><a class="btn" href="${PageLinks.to("/do/site/add", "0", lacks, "back", "/settings")}">${lacks.equals("dr") ? "Add a DR site first…" : "Add a witness…"}</a></div>@endif
     @else
       <form class="stack" method="post" action="/settings">@template.kit.csrf(visit)
         <fieldset class="stack tight" disabled="${!moves}"><legend>When DR and the witness have lost the active site</legend>
@@ -45,18 +45,18 @@
   </section>
   <section class="block" id="eyes" data-live><header><h2>Four eyes</h2><a href="/approvals">Approvals</a></header>
     <p>@if(model.fourEyes())<b>On.</b> What destroys data or protection waits for a second person.@else<b>Off.</b> One person alone can end backups or weaken their protection.@endif</p>
-    @if(admin)<div class="row space"><a class="btn" href="${Links.to(model.fourEyes() ? "/do/approval/off" : "/do/approval/on", "back", "/settings")}">${model.fourEyes() ? "Switch four eyes off…" : "Switch four eyes on…"}</a></div>@endif
+    @if(admin)<div class="row space"><a class="btn" href="${PageLinks.to(model.fourEyes() ? "/do/approval/off" : "/do/approval/on", "back", "/settings")}">${model.fourEyes() ? "Switch four eyes off…" : "Switch four eyes on…"}</a></div>@endif
   </section>
   <section class="block" id="contacts" data-live><header><h2>Whom to call</h2>@template.kit.cli("holdfast contact list")</header>
     @if(model.contacts().isEmpty())<p><b>Nobody is named.</b> Before a takeover, the page says whom to ask whether the site is really lost.</p>@else
       <ul class="steps">
         @for(var one : model.contacts())
           <li>@template.kit.i("user")<div><b>${one.name()}</b><p class="soft">${one.info().get("phone")}${one.info().containsKey("site") ? ", at " + one.info().get("site") : ""}</p></div>
-            @if(Commands.may(visit, "contact set"))<div><a class="btn quiet" href="${Links.to("/do/contact/set", "0", one.name(), "back", "/settings")}">Change…</a><a class="btn quiet" href="${Links.to("/do/contact/remove", "0", one.name(), "back", "/settings")}">Remove…</a></div>@endif</li>
+            @if(CommandRunner.may(visit, "contact set"))<div><a class="btn quiet" href="${PageLinks.to("/do/contact/set", "0", one.name(), "back", "/settings")}">Change…</a><a class="btn quiet" href="${PageLinks.to("/do/contact/remove", "0", one.name(), "back", "/settings")}">Remove…</a></div>@endif</li>
         @endfor
       </ul>
     @endif
-    @if(Commands.may(visit, "contact add"))<div class="row space"><a class="btn" href="${Links.to("/do/contact/add", "back", "/settings")}">Add a phone number…</a></div>@endif
+    @if(CommandRunner.may(visit, "contact add"))<div class="row space"><a class="btn" href="${PageLinks.to("/do/contact/add", "back", "/settings")}">Add a phone number…</a></div>@endif
   </section>
 </div>
 `)

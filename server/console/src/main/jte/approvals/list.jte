@@ -1,7 +1,7 @@
 @import io.holdfast.node.console.*
 @import io.holdfast.node.console.approvals.*
-@param Visit visit
-@param QueuePage model
+@param ConsoleRequest visit
+@param ApprovalQueuePage model
 !{var all = model.all();}
 @template.kit.page(visit = visit, title = "Approvals", content = @`
 <div class="head" id="head" data-live>

@@ -1,8 +1,8 @@
 @import io.holdfast.node.console.*
-@import io.holdfast.web.page.Links
+@import io.holdfast.web.page.PageLinks
 @import io.holdfast.node.console.approvals.*
-@param Visit visit
-@param RequestPage model
+@param ConsoleRequest visit
+@param ApprovalRequestPage model
 !{var request = model.request();}
 !{var id = request.id().toString();}
 @template.kit.page(visit = visit, title = "Request of " + request.by(), content = @`
@@ -10,7 +10,7 @@
   <div>
     <p class="crumb"><a href="/approvals">Approvals</a></p>
     <h1>${request.by()} ${model.waits() ? "asks" : "asked"} to ${request.what()}</h1>
-    <p>@template.kit.badge(RequestPage.tone(request), RequestPage.state(request)) Asked @template.kit.time(visit, request.asked())@if(!request.reason().isEmpty()): “${request.reason()}”@endif.
+    <p>@template.kit.badge(ApprovalRequestPage.tone(request), ApprovalRequestPage.state(request)) Asked @template.kit.time(visit, request.asked())@if(!request.reason().isEmpty()): “${request.reason()}”@endif.
       @if(model.waits())It lapses @template.kit.time(visit, request.until()).@else ${request.outcome()}.@endif</p>
   </div>
 </div>
@@ -34,7 +34,7 @@
             <button class="btn">${request.signed().isEmpty() ? "Approve" : "Approve and carry out"}</button></div>
         </form>
       @endif
-      <div class="space">@template.kit.cli(Links.command("approval", "approve", id))</div>
+      <div class="space">@template.kit.cli(PageLinks.command("approval", "approve", id))</div>
     </section>
     <section class="block" aria-labelledby="no">
       <header><h2 id="no">Reject</h2></header>
@@ -44,7 +44,7 @@
         <div class="row"><input id="reason" name="reason" maxlength="300" autocomplete="off">
           <button class="btn">${request.by().equals(visit.name()) ? "Take it back" : "Reject"}</button></div>
       </form>
-      <div class="space">@template.kit.cli(Links.command("approval", "reject", id))</div>
+      <div class="space">@template.kit.cli(PageLinks.command("approval", "reject", id))</div>
     </section>
   </div>
 @endif

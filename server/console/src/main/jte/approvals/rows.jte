@@ -1,6 +1,6 @@
 @import io.holdfast.node.console.*
 @import io.holdfast.node.console.approvals.*
-@param Visit visit
+@param ConsoleRequest visit
 @param java.util.List<io.holdfast.node.api.ApprovalApi.Request> requests
 <table>
   <thead><tr><th>Request</th><th class="p2">Asked</th><th>State</th></tr></thead>
@@ -9,7 +9,7 @@
       <tr>
         <td><a href="/approvals/${request.id().toString()}">${request.by()}: ${request.what()}</a><br><small class="soft">${request.outcome().isEmpty() ? request.reason() : request.outcome()}</small></td>
         <td class="p2">@template.kit.time(visit, request.asked())</td>
-        <td>@template.kit.badge(RequestPage.tone(request), RequestPage.state(request))</td>
+        <td>@template.kit.badge(ApprovalRequestPage.tone(request), ApprovalRequestPage.state(request))</td>
       </tr>
     @endfor
   </tbody>

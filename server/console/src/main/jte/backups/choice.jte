@@ -1,4 +1,4 @@
-@param io.holdfast.node.console.backups.Query query
+@param io.holdfast.node.console.backups.ListFilters query
 @param String name
 @param String value
 @param String label

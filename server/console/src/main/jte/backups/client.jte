@@ -1,16 +1,16 @@
 @import io.holdfast.web.model.BackupChoices
 @import io.holdfast.node.api.*
 @import io.holdfast.node.console.*
-@import io.holdfast.web.page.Links
-@import io.holdfast.web.page.Words
+@import io.holdfast.web.page.PageLinks
+@import io.holdfast.web.page.PageFormat
 @import io.holdfast.node.console.backups.*
-@import io.holdfast.web.model.JobWords
-@import io.holdfast.web.model.Strip
+@import io.holdfast.web.model.JobLabels
+@import io.holdfast.web.model.DailyStatusChart
 @import io.holdfast.standard.Permission
 @import io.holdfast.standard.ClientResource
-@param Visit visit
+@param ConsoleRequest visit
 @param ClientPage model
-!{var client = model.client(); var name = client.name(); var here = Links.client(name); var setUp = ClientResource.of(model.resource()); var plan = model.plan();}
+!{var client = model.client(); var name = client.name(); var here = PageLinks.client(name); var setUp = ClientResource.of(model.resource()); var plan = model.plan();}
 !{var list = model.points().value(); var points = list == null ? null : list.pieces(); var days = model.history().days(); boolean restores = visit.rights().may(Permission.RESTORE, model.resource());}
 !{var sentence = Recoverability.of(client, visit.now().atZone(java.time.ZoneId.systemDefault())).parts();}
 @template.kit.page(visit = visit, title = name, content = @`
@@ -18,23 +18,23 @@
   <div><a class="crumb" href="/clients">Clients /</a><h1>${name}@if(client.retired()) <span class="tag">retired</span>@elseif(client.critical()) <span class="tag">critical</span>@endif</h1></div>
   <div class="row">
     @if(!client.retired() && visit.rights().may(Permission.BACK_UP, model.resource()))
-      <div class="p2">@template.kit.cli(Links.command("backup", name))</div>
+      <div class="p2">@template.kit.cli(PageLinks.command("backup", name))</div>
       <form class="row" method="post" action="${here}/backup">@template.kit.csrf(visit)
         <button class="btn" name="level" value="incremental">@template.kit.i("play")Back up now</button><button class="btn quiet" name="level" value="full">Full backup</button></form>
     @endif
-    @if(restores && client.points() != 0)<a class="btn primary" href="${Links.to("/restore", "client", name)}">@template.kit.i("restore")Restore</a>@endif
+    @if(restores && client.points() != 0)<a class="btn primary" href="${PageLinks.to("/restore", "client", name)}">@template.kit.i("restore")Restore</a>@endif
   </div>
 </div>
 <div id="standing" data-live>
   <p class="sentence gap2">@for(int i = 0; i < sentence.size(); i++)@if(i % 2 == 1)<b>${sentence.get(i)}</b>@else${sentence.get(i)}@endif@endfor</p>
   @if(client.trouble() != null)
-    <div class="notice bad gap2">@template.kit.i("cross")<div>${Todo.plain(client.trouble())}.</div>@if(!model.jobs().isEmpty())<a class="btn" href="/jobs/${model.jobs().getFirst().id().toString()}">See its newest job</a>@endif</div>
+    <div class="notice bad gap2">@template.kit.i("cross")<div>${ActionItem.plain(client.trouble())}.</div>@if(!model.jobs().isEmpty())<a class="btn" href="/jobs/${model.jobs().getFirst().id().toString()}">See its newest job</a>@endif</div>
   @endif
   @template.backups.unknown(model.history())
   @if(!days.isEmpty())
     <section class="block" aria-labelledby="days">
       <header><h2 id="days">Last ${model.days()} days</h2><span class="soft">${model.outcomes()}</span>
-        <a href="${model.query().with("days", model.days() == Strip.DAYS ? "365" : "")}">${model.days() == Strip.DAYS ? "A year" : "28 days"}</a></header>
+        <a href="${model.query().with("days", model.days() == DailyStatusChart.DAYS ? "365" : "")}">${model.days() == DailyStatusChart.DAYS ? "A year" : "28 days"}</a></header>
       @template.backups.strip(client.strip(), "strip big")
       <div class="row apart note days"><span>${days.getFirst().date()}</span><span>the best backup of each day, UTC</span><span>today</span></div>
     </section>
@@ -54,11 +54,11 @@
         <thead><tr><th>Backed up</th><th class="p3">Kind</th><th class="num p2">Size</th><th>Where</th><th class="p2">Kept until</th><th><span class="sr">Actions</span></th></tr></thead>
         <tbody>
         @for(var point : points.subList(0, Math.min(points.size(), model.shown())))
-          <tr><td>@template.kit.time(visit, point.backupTime())@if(!point.lacks().isEmpty())<small class="bad">lacks ${JobWords.brief(String.join(", ", point.lacks()))}</small>@elseif(point.optional().containsKey("partial"))<small class="soft">some sources only</small>@endif</td>
+          <tr><td>@template.kit.time(visit, point.backupTime())@if(!point.lacks().isEmpty())<small class="bad">lacks ${JobLabels.brief(String.join(", ", point.lacks()))}</small>@elseif(point.optional().containsKey("partial"))<small class="soft">some sources only</small>@endif</td>
             <td class="p3">${point.type().replace("files/", "")}</td><td class="num p2">${Sizes.of(point.sizeBytes())}</td>
             <td>@template.kit.badge(BackupChoices.isGone(point) ? "bad" : model.isAtBoth(point) ? "good" : "warn", model.where(point))</td>
             <td class="p2">${model.keptUntil(point)}</td>
-            <td class="num">@if(restores && !BackupChoices.isGone(point))<a href="${Links.to("/restore", "client", name, "piece", point.piece())}">Restore<span class="sr"> ${Words.exact(point.backupTime())}</span></a>@endif</td></tr>
+            <td class="num">@if(restores && !BackupChoices.isGone(point))<a href="${PageLinks.to("/restore", "client", name, "piece", point.piece())}">Restore<span class="sr"> ${PageFormat.exact(point.backupTime())}</span></a>@endif</td></tr>
         @endfor
         </tbody>
       </table>
@@ -66,22 +66,22 @@
     @endif
   </section>
   <section class="block" aria-labelledby="facts">
-    <header><h2 id="facts">Set up</h2>@if(visit.rights().may(Permission.CLIENTS, model.resource()))<a href="${Links.to("/do/client/set", "0", name, "back", here)}">Edit</a>@endif</header>
+    <header><h2 id="facts">Set up</h2>@if(visit.rights().may(Permission.CLIENTS, model.resource()))<a href="${PageLinks.to("/do/client/set", "0", name, "back", here)}">Edit</a>@endif</header>
     <dl class="kv">
       <dt>Data</dt><dd>${String.join(", ", setUp.sources())}@if(client.sizeBytes() > 0), ${Sizes.of(client.sizeBytes())}@endif</dd>
       <dt>Agent</dt><dd>${setUp.address().toString()}</dd>
       <dt>At DR</dt><dd>${setUp.drAddress().map(Object::toString).orElse("no address: its data can be restored onto others")}</dd>
       <dt>Policy</dt><dd><a href="/policies">${client.policy()}</a>, of group ${client.group()}</dd>
       <dt>Next</dt><dd>@if(plan.nextBackup() == null)none: ${plan.idle()}@else @template.kit.time(visit, plan.nextBackup())@endif</dd>
-      @if(plan.rpo() != null)<dt>May lose</dt><dd>${plan.rpo().target()}; would lose ${Words.span(plan.rpo().seconds())} now</dd>@endif
+      @if(plan.rpo() != null)<dt>May lose</dt><dd>${plan.rpo().target()}; would lose ${PageFormat.span(plan.rpo().seconds())} now</dd>@endif
       @if(plan.rto() != null)<dt>Restore within</dt><dd>${plan.rto().target()}</dd>@endif
       @if(plan.quota() != null)<dt>Quota</dt><dd>${plan.quota().words()} used, since @template.kit.time(visit, plan.quota().since())</dd>@endif
       <dt>Catalog</dt><dd>${setUp.catalog().orElse("the default one")}</dd>
       <dt>Owner</dt><dd>${setUp.owner()}</dd>
     </dl>
     <div class="row space">
-      @if(visit.rights().may(Permission.HOLD, model.resource()))<a class="btn" href="${Links.to("/do/hold/add", "client", name, "back", here)}">Put on hold …</a>@endif
-      @if(visit.rights().may(Permission.CLIENTS, model.resource()))<a class="btn" href="${Links.to("/do/client/retire", "0", name, "undo", client.retired() ? "true" : "", "back", here)}">${client.retired() ? "Take back into use" : "Retire"} …</a>@endif
+      @if(visit.rights().may(Permission.HOLD, model.resource()))<a class="btn" href="${PageLinks.to("/do/hold/add", "client", name, "back", here)}">Put on hold …</a>@endif
+      @if(visit.rights().may(Permission.CLIENTS, model.resource()))<a class="btn" href="${PageLinks.to("/do/client/retire", "0", name, "undo", client.retired() ? "true" : "", "back", here)}">${client.retired() ? "Take back into use" : "Retire"} …</a>@endif
     </div>
   </section>
   @if(client.total().storedBytes() > 0)
@@ -90,14 +90,14 @@
       @template.kit.chart(stored, model.times(), model.stored(), true)</section>
   @endif
   <section class="block" aria-labelledby="happened">
-    <header><h2 id="happened">What happened</h2><a href="${Links.to("/jobs", "client", name, "days", 30)}">Its jobs</a></header>
+    <header><h2 id="happened">What happened</h2><a href="${PageLinks.to("/jobs", "client", name, "days", 30)}">Its jobs</a></header>
     <ol class="timeline">
       @for(var job : model.jobs())
-        <li class="${JobWords.tone(job)}"><a href="/jobs/${job.id().toString()}">${JobWords.title(job)}</a>@template.kit.time(visit, job.started())</li>
+        <li class="${JobLabels.tone(job)}"><a href="/jobs/${job.id().toString()}">${JobLabels.title(job)}</a>@template.kit.time(visit, job.started())</li>
       @endfor
     </ol>
     @if(model.jobs().isEmpty())<p class="soft">No recent job.</p>@endif
-    @if(visit.rights().may(Permission.AUDIT))<p class="space"><a href="${Links.to("/audit", "text", name)}">Who changed or restored it</a></p>@endif
+    @if(visit.rights().may(Permission.AUDIT))<p class="space"><a href="${PageLinks.to("/audit", "text", name)}">Who changed or restored it</a></p>@endif
   </section>
 </div>
 `)

@@ -1,28 +1,28 @@
 @import io.holdfast.node.api.*
 @import io.holdfast.node.console.*
-@import io.holdfast.web.page.Links
-@import io.holdfast.web.page.Words
+@import io.holdfast.web.page.PageLinks
+@import io.holdfast.web.page.PageFormat
 @import io.holdfast.node.console.backups.*
-@import io.holdfast.web.model.JobWords
-@import io.holdfast.web.model.Strip
+@import io.holdfast.web.model.JobLabels
+@import io.holdfast.web.model.DailyStatusChart
 @import io.holdfast.standard.Permission
-@param Visit visit
+@param ConsoleRequest visit
 @param ClientsPage model
 !{var query = model.query(); var rows = model.rows(); var month = model.history().total();}
 @template.kit.page(visit = visit, title = "Clients", content = @`
 <div class="head" id="head" data-live>
   <div><h1>${model.title()}</h1>
-    @if(month.due() > 0)<p>${Words.count(month.good())} of ${Words.count(month.due(), "backup")} of the last 30 days were good: ${month.percent()}. The worst clients come first.</p>@endif</div>
-  <div class="row">@template.kit.cli(Links.command("history"))
+    @if(month.due() > 0)<p>${PageFormat.count(month.good())} of ${PageFormat.count(month.due(), "backup")} of the last 30 days were good: ${month.percent()}. The worst clients come first.</p>@endif</div>
+  <div class="row">@template.kit.cli(PageLinks.command("history"))
     @if(visit.rights().maySomewhere(Permission.CLIENTS))<a class="btn primary" href="/start/client">@template.kit.i("plus")Add a client</a>@endif</div>
 </div>
 <form class="filters" role="search" action="/clients">
   <div class="search">@template.kit.i("search")<input type="search" name="q" value="${query.text("q")}" placeholder="Name, address, owner, group" aria-label="Name, address, owner or group"></div>
   <input type="hidden" name="show" value="${query.text("show")}">
   <span class="seg" role="group" aria-label="Show" id="show" data-live>
-    @template.backups.choice(query, "show", "", "All " + Words.count(model.matching("").size()))
-    @template.backups.choice(query, "show", "critical", "Critical " + Words.count(model.matching("critical").size()))
-    @template.backups.choice(query, "show", "attention", "Need attention " + Words.count(model.matching("attention").size()))
+    @template.backups.choice(query, "show", "", "All " + PageFormat.count(model.matching("").size()))
+    @template.backups.choice(query, "show", "critical", "Critical " + PageFormat.count(model.matching("critical").size()))
+    @template.backups.choice(query, "show", "attention", "Need attention " + PageFormat.count(model.matching("attention").size()))
   </span>
   <span class="legend p3 end">
     <span><svg aria-hidden="true" viewBox="0 0 9 9"><rect class="f-good" x="2" width="5" height="9"/></svg>copied to both sites</span>
@@ -42,10 +42,10 @@
       <tbody>
       @for(var client : rows)
         !{var loss = model.afterLoss(client);}
-        <tr data-href="${Links.client(client.name())}">
-          <td><a href="${Links.client(client.name())}">${client.name()}</a>@if(client.retired()) <span class="tag">retired</span>@elseif(client.critical()) <span class="tag">critical</span>@endif
-            <small class="soft">${JobWords.brief(String.join(", ", model.resource(client).sources()))}</small></td>
-          <td>@template.backups.strip(days = Strip.recent(client.strip()))</td>
+        <tr data-href="${PageLinks.client(client.name())}">
+          <td><a href="${PageLinks.client(client.name())}">${client.name()}</a>@if(client.retired()) <span class="tag">retired</span>@elseif(client.critical()) <span class="tag">critical</span>@endif
+            <small class="soft">${JobLabels.brief(String.join(", ", model.resource(client).sources()))}</small></td>
+          <td>@template.backups.strip(days = DailyStatusChart.recent(client.strip()))</td>
           <td>@template.kit.time(visit, client.newest())
             @if(client.trouble() != null)<small class="bad nowrap">@template.kit.i("cross") needs attention</small>@elseif(client.newest() != null && !client.atBoth() && model.hasTwoSites())<small class="warn">@template.kit.i("half") at one site only</small>@endif</td>
           <td class="num p3">${client.total().percent()}</td>

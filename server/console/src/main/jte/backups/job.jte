@@ -1,37 +1,37 @@
 @import io.holdfast.node.api.*
 @import io.holdfast.node.console.*
-@import io.holdfast.web.page.Links
-@import io.holdfast.web.page.Words
+@import io.holdfast.web.page.PageLinks
+@import io.holdfast.web.page.PageFormat
 @import io.holdfast.node.console.backups.*
-@import io.holdfast.web.model.JobWords
+@import io.holdfast.web.model.JobLabels
 @import io.holdfast.standard.Permission
-@param Visit visit
+@param ConsoleRequest visit
 @param JobPage model
-!{var job = model.job(); var id = job.id().toString(); var counts = job.progress(); var detail = model.detail().value(); boolean runs = JobWords.runs(job);}
-@template.kit.page(visit = visit, title = JobWords.title(job), content = @`
+!{var job = model.job(); var id = job.id().toString(); var counts = job.progress(); var detail = model.detail().value(); boolean runs = JobLabels.runs(job);}
+@template.kit.page(visit = visit, title = JobLabels.title(job), content = @`
 <div class="head">
-  <div id="head" data-live="${runs ? 1 : 8}"><a class="crumb" href="/jobs">Jobs /</a><h1>${JobWords.title(job)}</h1>
-    <p>The ${JobWords.kind(job)} for <a href="${Links.client(job.clientName())}">${job.clientName()}</a> began @template.kit.time(visit, job.started()).
-      @if(runs)${JobWords.note(job)}. You may close this page.@endif
+  <div id="head" data-live="${runs ? 1 : 8}"><a class="crumb" href="/jobs">Jobs /</a><h1>${JobLabels.title(job)}</h1>
+    <p>The ${JobLabels.kind(job)} for <a href="${PageLinks.client(job.clientName())}">${job.clientName()}</a> began @template.kit.time(visit, job.started()).
+      @if(runs)${JobLabels.note(job)}. You may close this page.@endif
       @if(model.course().failures() > 1)${model.course().failures()} failures in a row.@endif</p></div>
   <div class="row" id="actions" data-live>
-    <div class="p2">@template.kit.cli(Links.command("jobs", id))</div>
+    <div class="p2">@template.kit.cli(PageLinks.command("jobs", id))</div>
     @if(model.canBeCancelled())<a class="btn danger" href="/jobs/${id}?cancel=ask">@template.kit.i("stop")Cancel …</a>@endif
     @if(model.canBeRestored() && detail != null && model.may().test(Permission.RESTORE))
-      <a class="btn" href="${Links.to("/restore", "client", job.clientName(), "piece", detail.piece())}">@template.kit.i("restore")Restore from it</a>
+      <a class="btn" href="${PageLinks.to("/restore", "client", job.clientName(), "piece", detail.piece())}">@template.kit.i("restore")Restore from it</a>
     @endif
     @if(detail != null && detail.continuedBy() != null)
       <a class="btn primary" href="/jobs/${detail.continuedBy().toString()}">See how it goes on</a>
     @elseif(!runs && model.isBackup() && model.may().test(Permission.BACK_UP))
-      <form method="post" action="${Links.client(job.clientName())}/backup">@template.kit.csrf(visit)<button class="btn primary" name="level" value="${job.level()}">@template.kit.i("play")Back up again</button></form>
+      <form method="post" action="${PageLinks.client(job.clientName())}/backup">@template.kit.csrf(visit)<button class="btn primary" name="level" value="${job.level()}">@template.kit.i("play")Back up again</button></form>
     @endif
   </div>
 </div>
 <div id="notices" data-live role="status">
   @if(model.canBeCancelled() && !visit.field("cancel").isEmpty())
     <div class="notice warn gap2">@template.kit.i("warn")<form class="stack" method="post" action="/jobs/${id}/cancel">@template.kit.csrf(visit)
-      <p><b>Cancel this ${JobWords.kind(job)}?</b> ${model.isBackup() ? "Nothing can be restored from it then. All earlier backups stay." : "What it has written stays where it is, and is not complete."}</p>
-      <div class="row"><button class="btn danger primary">Cancel the ${job.kind()}</button><a class="btn" href="/jobs/${id}">Let it run</a>@template.kit.cli(Links.command("jobs", id, "--cancel"))</div></form></div>
+      <p><b>Cancel this ${JobLabels.kind(job)}?</b> ${model.isBackup() ? "Nothing can be restored from it then. All earlier backups stay." : "What it has written stays where it is, and is not complete."}</p>
+      <div class="row"><button class="btn danger primary">Cancel the ${job.kind()}</button><a class="btn" href="/jobs/${id}">Let it run</a>@template.kit.cli(PageLinks.command("jobs", id, "--cancel"))</div></form></div>
   @endif
   @if(!model.message().isEmpty())
     !{var tone = job.outcome().equals("failed") ? "bad" : job.warnings() > 0 ? "warn" : ""; var hint = model.hint().orElse(null);}
@@ -42,7 +42,7 @@
   @if(job.part() != null)<div class="gap2">@template.backups.progress(job, "tall")</div>@endif
   @if(counts != null && !job.kind().equals("dry run") && (runs || counts.files() > 0))
     <div class="figures block">
-      <div><span class="label">Files</span><b>${Words.count(counts.files())}@if(counts.filesUnchanged() > 0) <small>${Words.count(counts.filesUnchanged())} unchanged</small>@endif</b></div>
+      <div><span class="label">Files</span><b>${PageFormat.count(counts.files())}@if(counts.filesUnchanged() > 0) <small>${PageFormat.count(counts.filesUnchanged())} unchanged</small>@endif</b></div>
       <div><span class="label">${model.isBackup() ? "Read" : "Written"}</span><b>${Sizes.of(counts.bytesRead())}@if(counts.sourceBytes() > counts.bytesRead()) <small>of ${Sizes.of(counts.sourceBytes())}</small>@endif</b></div>
       @if(model.isBackup())
         <div><span class="label">New</span><b>${Sizes.of(counts.bytesNew())}</b></div>
@@ -58,7 +58,7 @@
   @endif
   <section class="block" aria-labelledby="log">
     <header><h2 id="log">Log</h2>
-      @if(detail != null && !detail.log().isEmpty())<a href="/jobs/${id}/log" download>Download ${Words.count(detail.log().size(), "line")}</a>@endif</header>
+      @if(detail != null && !detail.log().isEmpty())<a href="/jobs/${id}/log" download>Download ${PageFormat.count(detail.log().size(), "line")}</a>@endif</header>
     @if(detail == null)
       @template.kit.error(model.detail().error())
     @elseif(detail.log().isEmpty())

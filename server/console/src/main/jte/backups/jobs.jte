@@ -1,18 +1,18 @@
 @import io.holdfast.node.api.*
 @import io.holdfast.node.console.*
-@import io.holdfast.web.page.Links
-@import io.holdfast.web.page.Words
+@import io.holdfast.web.page.PageLinks
+@import io.holdfast.web.page.PageFormat
 @import io.holdfast.node.console.backups.*
-@import io.holdfast.web.model.JobWords
-@param Visit visit
+@import io.holdfast.web.model.JobLabels
+@param ConsoleRequest visit
 @param JobsPage model
 !{var query = model.query(); var found = model.found(); var client = query.text("client");}
 @template.kit.page(visit = visit, title = "Jobs", content = @`
 <div class="head" id="head" data-live>
   <div><h1>${model.title()}</h1>
-    <p>${Words.count(model.all(), "job")}, ${Words.count(found.count("running"))} running.
-      @if(found.keptSince() != null)Jobs from before ${Words.date(found.keptSince())} are kept as sums alone: see <a href="/clients">Clients</a>.@endif</p></div>
-  <div class="row">@template.kit.cli(client.isEmpty() ? Links.command("jobs") : Links.command("jobs", "--client", client))</div>
+    <p>${PageFormat.count(model.all(), "job")}, ${PageFormat.count(found.count("running"))} running.
+      @if(found.keptSince() != null)Jobs from before ${PageFormat.date(found.keptSince())} are kept as sums alone: see <a href="/clients">Clients</a>.@endif</p></div>
+  <div class="row">@template.kit.cli(client.isEmpty() ? PageLinks.command("jobs") : PageLinks.command("jobs", "--client", client))</div>
 </div>
 <form class="filters" role="search" action="/jobs">
   <div class="search">@template.kit.i("search")<input type="search" name="q" value="${query.text("q")}" placeholder="Client, job, message" aria-label="Client, job or message"></div>
@@ -24,9 +24,9 @@
   <button class="btn">Show</button>
   <span class="seg" role="group" aria-label="Outcome" id="outcomes" data-live>
     @template.backups.choice(query, "outcome", "", "All")
-    @template.backups.choice(query, "outcome", "running", "Running " + Words.count(found.count("running")))
-    @template.backups.choice(query, "outcome", "one-site", "At one site " + Words.count(found.count("one-site")))
-    @template.backups.choice(query, "outcome", "failed", "Failed " + Words.count(found.count("failed")))
+    @template.backups.choice(query, "outcome", "running", "Running " + PageFormat.count(found.count("running")))
+    @template.backups.choice(query, "outcome", "one-site", "At one site " + PageFormat.count(found.count("one-site")))
+    @template.backups.choice(query, "outcome", "failed", "Failed " + PageFormat.count(found.count("failed")))
   </span>
   @if(!client.isEmpty())<a class="btn quiet" href="${query.with("client", "")}">Only ${client}: show all clients</a>@endif
 </form>
@@ -38,11 +38,11 @@
         @if(hour.jobs() == 0)
           <rect class="f-soft" x="${i * 20}" y="39" width="18" height="1"/>
         @else
-          <a href="${query.with("hour", hour.from().micros())}" aria-label="${Words.date(hour.from())}: ${Words.count(hour.jobs(), "job")}, ${hour.failed()} failed"><rect class="f-soft" x="${i * 20}" y="${40 - height}" width="18" height="${height}" rx="1"/>@if(hour.failed() > 0)<rect class="f-bad" x="${i * 20}" y="${36 - height}" width="18" height="4" rx="1"/>@endif</a>
+          <a href="${query.with("hour", hour.from().micros())}" aria-label="${PageFormat.date(hour.from())}: ${PageFormat.count(hour.jobs(), "job")}, ${hour.failed()} failed"><rect class="f-soft" x="${i * 20}" y="${40 - height}" width="18" height="${height}" rx="1"/>@if(hour.failed() > 0)<rect class="f-bad" x="${i * 20}" y="${36 - height}" width="18" height="4" rx="1"/>@endif</a>
         @endif
       @endfor
     </svg>
-    <figcaption class="row apart note"><span>${Words.date(found.hours().getFirst().from())}</span><span>jobs by hour; select an hour to see it</span><span>now</span></figcaption>
+    <figcaption class="row apart note"><span>${PageFormat.date(found.hours().getFirst().from())}</span><span>jobs by hour; select an hour to see it</span><span>now</span></figcaption>
   </figure>
   @if(found.rows().isEmpty())
     <div class="empty">@template.kit.i("search")<h2>No job matches</h2><p>There is none like that ${model.period()}. Look at all of 30 days, or start a backup on a client's page.</p>
@@ -54,10 +54,10 @@
       @for(var job : found.rows())
         !{var counts = job.progress(); boolean stores = counts != null && job.kind().equals("backup");}
         <tr data-href="/jobs/${job.id().toString()}">
-          <td><a href="/jobs/${job.id().toString()}">${job.clientName()}</a><small class="soft nowrap">${JobWords.kind(job)}</small></td>
-          <td>@if(job.part() != null)<div class="barcell">@template.backups.progress(job = job)</div>@else @template.kit.badge(JobWords.tone(job), JobWords.outcome(job))@endif<small class="soft p2">${JobWords.note(job)}</small></td>
+          <td><a href="/jobs/${job.id().toString()}">${job.clientName()}</a><small class="soft nowrap">${JobLabels.kind(job)}</small></td>
+          <td>@if(job.part() != null)<div class="barcell">@template.backups.progress(job = job)</div>@else @template.kit.badge(JobLabels.tone(job), JobLabels.outcome(job))@endif<small class="soft p2">${JobLabels.note(job)}</small></td>
           <td>@template.kit.time(visit, job.started())</td>
-          <td class="num p2">${counts == null ? "–" : Words.span(counts.seconds())}</td>
+          <td class="num p2">${counts == null ? "–" : PageFormat.span(counts.seconds())}</td>
           <td class="num p3">${counts == null ? "–" : Sizes.of(counts.bytesRead())}</td>
           <td class="num p2">${stores ? Sizes.of(counts.bytesNew()) : "–"}</td>
           <td class="num p3">${stores ? Sizes.of(counts.bytesStored()) : "–"}</td>

@@ -1,12 +1,12 @@
 @import io.holdfast.node.api.*
 @import io.holdfast.node.console.*
-@import io.holdfast.web.page.Links
-@import io.holdfast.web.page.Words
+@import io.holdfast.web.page.PageLinks
+@import io.holdfast.web.page.PageFormat
 @import io.holdfast.node.console.dr.*
 @import io.holdfast.standard.Permission
-@param Visit visit
+@param ConsoleRequest visit
 @param CatalogsPage model
-!{boolean admin = visit.rights().may(Permission.ADMINISTER); var rows = Rows.of(visit, "catalogs", model.catalogs());}
+!{boolean admin = visit.rights().may(Permission.ADMINISTER); var rows = PagedRows.of(visit, "catalogs", model.catalogs());}
 @template.kit.page(visit = visit, title = "Catalogs", content = @`
 @template.dr.top(visit, model.head(), "holdfast catalog list", model.needs())
 <section class="block" id="catalogs" data-live aria-labelledby="list">
@@ -16,8 +16,8 @@
     <tbody>@for(var catalog : rows.shown())
       <tr><td><b>${catalog.name()}</b></td><td>${catalog.site()}</td><td class="p2"><code>${catalog.endpoint()}</code></td>
         <td>@template.kit.badge(catalog.reachable() ? "good" : "bad", catalog.reachable() ? "answers" : "no answer")</td>
-        <td class="num">${Words.count(catalog.pieces())}</td>
-        @if(admin)<td class="num p2">@if(catalog.site().equals("local"))<a class="btn" href="${Links.to("/do/catalog/set", "0", catalog.name(), "back", "/catalogs")}">Change …</a>@else<a class="btn quiet" href="/replication">Replication table</a>@endif</td>@endif</tr>
+        <td class="num">${PageFormat.count(catalog.pieces())}</td>
+        @if(admin)<td class="num p2">@if(catalog.site().equals("local"))<a class="btn" href="${PageLinks.to("/do/catalog/set", "0", catalog.name(), "back", "/catalogs")}">Change …</a>@else<a class="btn quiet" href="/replication">Replication table</a>@endif</td>@endif</tr>
     @endfor</tbody>
   </table>
   @template.dr.more(rows)

@@ -1,4 +1,4 @@
-@param java.util.List<io.holdfast.node.console.dr.Check> checks
+@param java.util.List<io.holdfast.node.console.dr.ChecklistItem> checks
 @param boolean links = true
 <ol class="steps">
   @for(var check : checks)

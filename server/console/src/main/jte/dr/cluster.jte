@@ -1,10 +1,10 @@
 @import io.holdfast.node.api.*
 @import io.holdfast.node.console.*
-@import io.holdfast.web.page.Links
-@import io.holdfast.web.page.Words
+@import io.holdfast.web.page.PageLinks
+@import io.holdfast.web.page.PageFormat
 @import io.holdfast.node.console.dr.*
 @import io.holdfast.standard.Permission
-@param Visit visit
+@param ConsoleRequest visit
 @param ClusterPage model
 !{var status = visit.status(); var sites = model.sites(); boolean admin = visit.rights().may(Permission.ADMINISTER) && sites.hasLeader();}
 !{boolean moves = visit.rights().may(Permission.MOVE) && sites.hasLeader();}
@@ -19,8 +19,8 @@
       <tr><td><b>${member.node()}</b><small class="p2">${member.address()}</small></td><td>${member.site()}</td>
         <td>@template.kit.badge(model.tone(member), model.does(member))</td>
         <td class="p2">@if(member.lastContact() == null)not since ${status.node()} was started@elseif(member.reachable())now@else @template.kit.time(visit, member.lastContact())@endif</td>
-        <td class="p3">${member.epoch()}</td><td class="num p3">${Words.count(member.appliedIndex())}</td><td class="p2">${member.version()}</td>
-        @if(admin)<td class="num">@if(!member.reachable())<a class="btn" href="${Links.to("/do/node/enrol", "0", member.node(), "back", "/cluster")}">Replace ${member.node()} …</a>@endif</td>@endif</tr>
+        <td class="p3">${member.epoch()}</td><td class="num p3">${PageFormat.count(member.appliedIndex())}</td><td class="p2">${member.version()}</td>
+        @if(admin)<td class="num">@if(!member.reachable())<a class="btn" href="${PageLinks.to("/do/node/enrol", "0", member.node(), "back", "/cluster")}">Replace ${member.node()} …</a>@endif</td>@endif</tr>
     @endfor</tbody>
   </table>
 </section>
@@ -32,7 +32,7 @@
       <dd>@if(status.autoFailover() == null)A person decides: two sites cannot tell a dead one from a cut line. @if(admin)<a href="/do/site/add?0=witness&amp;back=/cluster">Add a witness …</a>@endif
         @else
           @if(sites.view().automatic())By itself, when the witness has lost the active site, too${"protected-backups".equals(status.autoFailoverRequires()) ? ", and no backup would be lost" : ""}.@else A person decides, although there is a witness.@endif
-          @if(moves)<a href="${Links.to("/do/auto-failover", "0", sites.view().automatic() ? "off" : "on", "back", "/cluster")}">Switch automatic takeover ${sites.view().automatic() ? "off" : "on"} …</a>@endif
+          @if(moves)<a href="${PageLinks.to("/do/auto-failover", "0", sites.view().automatic() ? "off" : "on", "back", "/cluster")}">Switch automatic takeover ${sites.view().automatic() ? "off" : "on"} …</a>@endif
         @endif</dd>
       <dt>Changes</dt>
       <dd>${status.ackPolicy().equals("availability") ? "Go on, at one site only." : status.ackPolicyBinds() ? "Are refused unless both sites have them." : "Go on at one site for now. Once both are level, they need both again."}
@@ -42,7 +42,7 @@
     <dd>!{var contacts = java.util.stream.Stream.concat(sites.active().contacts().stream(), sites.passive().contacts().stream()).distinct().toList();}
       @for(var contact : contacts)
         <div class="gap">${contact.name()}, ${contact.phone()}
-          @if(moves)<a href="${Links.to("/do/contact/set", "0", contact.name(), "back", "/cluster")}">Change …</a> or <a href="${Links.to("/do/contact/remove", "0", contact.name(), "back", "/cluster")}">remove …</a>@endif</div>
+          @if(moves)<a href="${PageLinks.to("/do/contact/set", "0", contact.name(), "back", "/cluster")}">Change …</a> or <a href="${PageLinks.to("/do/contact/remove", "0", contact.name(), "back", "/cluster")}">remove …</a>@endif</div>
       @else Nobody yet.
       @endfor
       @if(moves)<a href="/do/contact/add?back=/cluster">Add a phone number …</a>@endif</dd>

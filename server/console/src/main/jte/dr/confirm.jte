@@ -1,4 +1,4 @@
-@param io.holdfast.node.console.Visit visit
+@param io.holdfast.node.console.ConsoleRequest visit
 @param String word
 @param String button
 @param String command

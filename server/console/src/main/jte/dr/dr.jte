@@ -1,8 +1,8 @@
 @import io.holdfast.node.console.*
-@import io.holdfast.web.model.Sites
+@import io.holdfast.web.model.SiteStatusSummary
 @import io.holdfast.node.console.dr.*
-@import io.holdfast.web.model.Sites.Phase
-@param Visit visit
+@import io.holdfast.web.model.SiteStatusSummary.Phase
+@param ConsoleRequest visit
 @param DrPage model
 !{var sites = model.sites(); var head = model.head();}
 @template.kit.page(visit = visit, title = "Disaster recovery", content = @`
@@ -19,7 +19,7 @@
   @endif
   @if(model.moved().isPresent())
     <div class="notice warn">@template.kit.i("warn")<div><b>The backups have moved, the files of your clients have not.</b>
-      The name of a client now means its machine at ${Sites.name(sites.active())}. If people have worked on the other one, <a href="/restore">restore</a> its last backup onto this one before the next backup.
+      The name of a client now means its machine at ${SiteStatusSummary.name(sites.active())}. If people have worked on the other one, <a href="/restore">restore</a> its last backup onto this one before the next backup.
       @if(!sites.here().equals(sites.active()))<p class="space">This console goes on working. That of the active site is at:</p>@template.dr.consoles(sites.active(), "/")@endif</div></div>
   @endif
   @if(model.isMoving() && !model.steps().isEmpty() || model.moved().isPresent())
@@ -33,7 +33,7 @@
       @template.dr.loss(visit, model)
       @if(!sites.atDr() || !sites.tookOver())
         <section class="block" aria-labelledby="pre">
-          <header><h2 id="pre">If ${Sites.name(sites.active())} were lost now</h2>@template.kit.cli(sites.atDr() ? "holdfast failover --dry-run --site local" : "holdfast failover --dry-run")</header>
+          <header><h2 id="pre">If ${SiteStatusSummary.name(sites.active())} were lost now</h2>@template.kit.cli(sites.atDr() ? "holdfast failover --dry-run --site local" : "holdfast failover --dry-run")</header>
           @template.dr.checks(model.ahead())
           @if(sites.view().change() != null && model.ledger().value() == null)<p class="note space"><a href="/dr?show=loss">What the last takeover has lost, and what came back</a></p>@endif
         </section>

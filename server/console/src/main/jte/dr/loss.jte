@@ -1,19 +1,19 @@
 @import io.holdfast.node.console.*
-@import io.holdfast.web.page.Links
-@import io.holdfast.web.page.Words
+@import io.holdfast.web.page.PageLinks
+@import io.holdfast.web.page.PageFormat
 @import io.holdfast.node.console.dr.*
 @import io.holdfast.node.api.Sizes
-@param Visit visit
+@param ConsoleRequest visit
 @param DrPage model
 !{var ledger = model.ledger().value();}
 @template.dr.unknown(model.ledger())
 @if(ledger != null)
-  !{var lost = String.valueOf(ledger.epoch()).endsWith("local") ? "DR" : "local"; var rows = Rows.of(visit, "loss", ledger.entries());}
+  !{var lost = String.valueOf(ledger.epoch()).endsWith("local") ? "DR" : "local"; var rows = PagedRows.of(visit, "loss", ledger.entries());}
   <section class="block" aria-labelledby="ledger">
     <header><h2 id="ledger">${ledger.complete() ? "What came back with " + lost : "What may be lost"}</h2>@template.kit.cli("holdfast loss-ledger")</header>
     @if(ledger.epoch() == null)<p>Nothing: no site has ever taken over without the other.</p>
     @elseif(!ledger.complete())
-      <p class="gap">${rows.all() == 0 ? "No backup is known to be missing. But nobody" : "These jobs are not whole here. And nobody"} here knows what ${lost} did after the last contact${ledger.unknownSince() == null ? "" : ", at " + Words.exact(ledger.unknownSince())}.
+      <p class="gap">${rows.all() == 0 ? "No backup is known to be missing. But nobody" : "These jobs are not whole here. And nobody"} here knows what ${lost} did after the last contact${ledger.unknownSince() == null ? "" : ", at " + PageFormat.exact(ledger.unknownSince())}.
         <span class="soft">It comes back with the site, if its disks have survived.</span></p>
     @elseif(rows.all() == 0)<p>No backup is known to be lost: ${lost} came back with none that the other site lacked.</p>@endif
     @if(rows.all() > 0)
@@ -21,7 +21,7 @@
         <thead><tr><th>Client</th><th class="p2">Begun</th><th class="num p2">Size</th><th>What became of it</th></tr></thead>
         <tbody>@for(var entry : rows.shown())
           !{var fate = DrPage.fate(entry);}
-          <tr><td><a href="${Links.client(entry.clientName())}">${entry.clientName()}</a>@if(!fate.tone().equals("good"))<small>${entry.note()}</small>@endif</td>
+          <tr><td><a href="${PageLinks.client(entry.clientName())}">${entry.clientName()}</a>@if(!fate.tone().equals("good"))<small>${entry.note()}</small>@endif</td>
             <td class="nowrap p2">@if(entry.started().micros() > 0)@template.kit.time(visit, entry.started())@else–@endif</td>
             <td class="num p2">${entry.sizeBytes() == 0 ? "–" : Sizes.of(entry.sizeBytes())}</td>
             <td>@template.kit.badge(fate.tone(), fate.text())</td></tr>
@@ -30,7 +30,7 @@
       @template.dr.more(rows)
     @endif
     @if(model.sites().view().waiting() > 0)
-      <p class="note space">Not backed up until local is active again: <a href="/clients">${Words.count(model.sites().view().waiting(), "client")}</a> without a machine at DR.
+      <p class="note space">Not backed up until local is active again: <a href="/clients">${PageFormat.count(model.sites().view().waiting(), "client")}</a> without a machine at DR.
         @if(visit.rights().may(io.holdfast.standard.Permission.ADMINISTER))<a href="/do/client/enrol?back=/dr">Give one a machine at DR …</a>@endif</p>
     @endif
   </section>

@@ -1,11 +1,11 @@
 @import io.holdfast.node.console.*
-@import io.holdfast.web.page.Links
-@import io.holdfast.web.model.Sites
-@import io.holdfast.web.page.Words
+@import io.holdfast.web.page.PageLinks
+@import io.holdfast.web.model.SiteStatusSummary
+@import io.holdfast.web.page.PageFormat
 @import io.holdfast.node.console.dr.*
-@import io.holdfast.web.model.Sites.Phase
+@import io.holdfast.web.model.SiteStatusSummary.Phase
 @import io.holdfast.standard.Permission
-@param Visit visit
+@param ConsoleRequest visit
 @param DrPage model
 !{var sites = model.sites(); var phase = sites.phase(); var outlook = model.outlook().value(); boolean may = visit.rights().may(Permission.MOVE);}
 !{boolean form = may && phase == Phase.LEVEL && (sites.atDr() || visit.field("show").equals("move") || model.moveError() != null);}
@@ -14,22 +14,22 @@
   @template.kit.error(model.moveError())
   @if(form)
     <form class="confirm" method="post" action="/dr/switchover">
-      <p>${Sites.title(sites.passive())} becomes active, and nothing is lost. Running jobs get 60 s to end; a longer backup goes on afterwards, a longer restore has to be started again.</p>
+      <p>${SiteStatusSummary.title(sites.passive())} becomes active, and nothing is lost. Running jobs get 60 s to end; a longer backup goes on afterwards, a longer restore has to be started again.</p>
       @if(sites.atDr())
         @if(sites.view().backedUp() > 0)<p><b>First stop the work on the clients at DR, and <a href="/clients">back them up</a> a last time.</b> Their files do not move by themselves.</p>@endif
-        @if(sites.view().waiting() > 0)<p>Backups resume for ${Words.count(sites.view().waiting(), "client")}.</p>@endif
+        @if(sites.view().waiting() > 0)<p>Backups resume for ${PageFormat.count(sites.view().waiting(), "client")}.</p>@endif
       @elseif(outlook != null && outlook.othersWaiting() + outlook.criticalWaiting().size() > 0)
-        <p class="warn">Not backed up until you return: ${Words.count(outlook.othersWaiting() + outlook.criticalWaiting().size(), "client")}.</p>
+        <p class="warn">Not backed up until you return: ${PageFormat.count(outlook.othersWaiting() + outlook.criticalWaiting().size(), "client")}.</p>
       @endif
       @for(var check : model.ahead())@if(check.tone().equals("bad"))<p class="bad">${check.text()}. ${check.detail()}</p>@endif@endfor
-      @template.dr.confirm(visit, sites.view().name(), "Switch over to " + Sites.name(sites.passive()), "holdfast switchover --to " + sites.passive().site())
+      @template.dr.confirm(visit, sites.view().name(), "Switch over to " + SiteStatusSummary.name(sites.passive()), "holdfast switchover --to " + sites.passive().site())
       @if(!sites.atDr())<a href="/dr">Stay at local</a>@endif
     </form>
   @elseif(!sites.hasLeader())
     @if(!sites.view().hasRecord())<p>This node has no record yet. A new cluster begins when both sites have started.</p>
-    @elseif(sites.linked())<p>If the nodes of ${Sites.name(sites.active())} cannot be brought back, ${Sites.name(sites.passive())} can take over by force:</p>@template.dr.consoles(sites.passive(), "/takeover")
-    @else<p>If ${Sites.name(sites.there())} is lost, ${Sites.name(sites.here())} can go on alone.</p>
-      <p class="space"><a class="btn primary" href="/takeover">${may ? "Take over at " + Sites.name(sites.here()) + " …" : "See what that takes"}</a></p>@endif
+    @elseif(sites.linked())<p>If the nodes of ${SiteStatusSummary.name(sites.active())} cannot be brought back, ${SiteStatusSummary.name(sites.passive())} can take over by force:</p>@template.dr.consoles(sites.passive(), "/takeover")
+    @else<p>If ${SiteStatusSummary.name(sites.there())} is lost, ${SiteStatusSummary.name(sites.here())} can go on alone.</p>
+      <p class="space"><a class="btn primary" href="/takeover">${may ? "Take over at " + SiteStatusSummary.name(sites.here()) + " …" : "See what that takes"}</a></p>@endif
   @elseif(sites.atDr() && phase == Phase.LEVEL)
     <p>All is ready. A DR operator or an administrator has the button here.</p>
   @elseif(sites.atDr())
@@ -45,7 +45,7 @@
     </div>
   @endif
   @if(phase == Phase.ALONE && may)
-    <p class="note space">The machines at ${Sites.name(sites.passive())} are gone for good? <a href="/cluster#nodes">Replace them.</a>
-      @if(!sites.view().abandoned())Nothing is deleted here meanwhile, unless you <a href="${Links.to("/do/site/abandon", "0", sites.passive().site(), "back", "/dr")}">declare that site lost …</a>@endif</p>
+    <p class="note space">The machines at ${SiteStatusSummary.name(sites.passive())} are gone for good? <a href="/cluster#nodes">Replace them.</a>
+      @if(!sites.view().abandoned())Nothing is deleted here meanwhile, unless you <a href="${PageLinks.to("/do/site/abandon", "0", sites.passive().site(), "back", "/dr")}">declare that site lost …</a>@endif</p>
   @endif
 </section>

@@ -1,7 +1,7 @@
-@param io.holdfast.node.console.Visit visit
+@param io.holdfast.node.console.ConsoleRequest visit
 @param java.util.List<io.holdfast.node.api.StatusView.Need> needs
 <div id="needs" data-live>
-  !{var rows = io.holdfast.node.console.dr.Rows.of(visit, "needs", needs);}
-  @for(var need : rows.shown())<div class="notice warn">@template.kit.i("warn")<div>${io.holdfast.node.console.Todo.plain(need.what())}. @template.kit.cli(need.next())</div></div>@endfor
+  !{var rows = io.holdfast.node.console.dr.PagedRows.of(visit, "needs", needs);}
+  @for(var need : rows.shown())<div class="notice warn">@template.kit.i("warn")<div>${io.holdfast.node.console.ActionItem.plain(need.what())}. @template.kit.cli(need.next())</div></div>@endfor
   @template.dr.more(rows)
 </div>

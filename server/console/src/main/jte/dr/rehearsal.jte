@@ -1,4 +1,4 @@
-@param io.holdfast.node.console.Visit visit
+@param io.holdfast.node.console.ConsoleRequest visit
 @param io.holdfast.node.api.ResourceView model
 !{var report = io.holdfast.standard.RehearsalResource.of(model.toResource());}
 @template.kit.page(visit = visit, title = "Rehearsal", content = @`

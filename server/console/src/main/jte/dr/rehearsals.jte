@@ -1,19 +1,19 @@
 @import io.holdfast.node.console.*
-@import io.holdfast.web.page.Links
-@import io.holdfast.web.model.Sites
-@import io.holdfast.web.page.Words
+@import io.holdfast.web.page.PageLinks
+@import io.holdfast.web.model.SiteStatusSummary
+@import io.holdfast.web.page.PageFormat
 @import io.holdfast.node.console.dr.*
 @import io.holdfast.node.api.*
 @import io.holdfast.standard.Permission
-@param Visit visit
+@param ConsoleRequest visit
 @param DrPage model
 !{var sites = model.sites(); var outlook = model.outlook().value(); var run = model.rehearsal().orElse(null); boolean runs = run != null && run.running();}
 <section class="block" aria-labelledby="reh">
-  <header><h2 id="reh">Rehearsals</h2><span class="soft">a takeover in a sandbox at ${Sites.name(sites.passive())}, while backups go on</span>
-    @if(visit.rights().may(Permission.MOVE) && sites.phase() == Sites.Phase.LEVEL && !model.isBusy())
+  <header><h2 id="reh">Rehearsals</h2><span class="soft">a takeover in a sandbox at ${SiteStatusSummary.name(sites.passive())}, while backups go on</span>
+    @if(visit.rights().may(Permission.MOVE) && sites.phase() == SiteStatusSummary.Phase.LEVEL && !model.isBusy())
       <form class="row" method="post" action="/dr/rehearse">@template.kit.csrf(visit)@template.kit.cli("holdfast rehearse")<button class="btn">@template.kit.i("play")Rehearse now</button></form>
     @endif</header>
-  @if(runs)<div class="notice" role="status">@template.kit.i("clock")<div>A rehearsal runs since ${Words.clock(Words.instant(run.began()))}. It may take minutes, and goes on if you leave.</div></div>
+  @if(runs)<div class="notice" role="status">@template.kit.i("clock")<div>A rehearsal runs since ${PageFormat.clock(PageFormat.instant(run.began()))}. It may take minutes, and goes on if you leave.</div></div>
   @elseif(run != null)
     @template.kit.error(run.error())
     @if(run.result() != null && run.result().notStored() != null)<pre class="log gap" tabindex="0">${RehearsalText.of(run.result())}</pre>@endif
@@ -27,16 +27,16 @@
         <tbody>@for(var one : outlook.rehearsals())
           <tr><td class="nowrap"><a href="/dr/rehearsals/${one.id().toString()}">@if(one.started() == null)unknown@else@template.kit.time(visit, one.started())@endif</a></td>
             <td>@if(one.verdict() == RehearsalView.Verdict.PASSED)@template.kit.badge("good", "passed")
-              @elseif(one.verdict() == RehearsalView.Verdict.GAPS)@template.kit.badge("warn", "passed, " + Words.count(one.gaps(), "gap"))
+              @elseif(one.verdict() == RehearsalView.Verdict.GAPS)@template.kit.badge("warn", "passed, " + PageFormat.count(one.gaps(), "gap"))
               @else @template.kit.badge("bad", "failed")@endif</td>
-            <td class="num p2">${Checks.millis(one.rto().writable())}</td><td class="num">${Checks.millis(one.rto().firstByte())}</td>
-            <td class="num p2">${Checks.millis(one.rto().firstCritical())}</td><td class="p3">${one.finding()}</td></tr>
+            <td class="num p2">${FailoverChecklists.millis(one.rto().writable())}</td><td class="num">${FailoverChecklists.millis(one.rto().firstByte())}</td>
+            <td class="num p2">${FailoverChecklists.millis(one.rto().firstCritical())}</td><td class="p3">${one.finding()}</td></tr>
         @endfor</tbody>
       </table>
     @endif
     <p class="note space">
       @if(!outlook.rehearsalTimes().isEmpty())<a href="/policies">Scheduled</a>: <code>${String.join(", ", outlook.rehearsalTimes())}</code>.
-      @else None is scheduled. @if(visit.rights().may(Permission.PLAN))<a href="${Links.to("/do/rehearse/schedule", "0", "rehearsal", "cron", "0 4 * * 0", "back", "/dr")}">Rehearse every Sunday …</a>@endif@endif
+      @else None is scheduled. @if(visit.rights().may(Permission.PLAN))<a href="${PageLinks.to("/do/rehearse/schedule", "0", "rehearsal", "cron", "0 4 * * 0", "back", "/dr")}">Rehearse every Sunday …</a>@endif@endif
       @if(outlook.rehearsals().size() == OutlookView.MOST_REHEARSALS)<a href="/do/rehearse/list">All reports</a>@endif</p>
   @endif
 </section>

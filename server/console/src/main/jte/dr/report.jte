@@ -1,20 +1,20 @@
 @import io.holdfast.node.console.*
-@import io.holdfast.web.model.Sites
-@import io.holdfast.web.page.Words
+@import io.holdfast.web.model.SiteStatusSummary
+@import io.holdfast.web.page.PageFormat
 @import io.holdfast.node.console.dr.*
 @import io.holdfast.standard.Permission
-@param Visit visit
+@param ConsoleRequest visit
 @param DrPage model
 !{var report = model.report().value(); var sites = model.sites();}
 @if(!model.isMoving())@template.dr.unknown(model.report())@endif
 @if(report != null && !model.isMoving() && (report.needsSignature() || !report.settings().isEmpty() || !report.corrupt().isEmpty()))
-  !{var lost = "dr".equals(report.site()) ? "DR" : "local"; var rows = Rows.of(visit, "report", report.settings());}
+  !{var lost = "dr".equals(report.site()) ? "DR" : "local"; var rows = PagedRows.of(visit, "report", report.settings());}
   <section class="block" aria-labelledby="changes">
     <header><h2 id="changes">What was changed at ${lost} alone</h2>
-      @if(!report.needsSignature() && report.signature() != null)<span class="soft">signed by ${report.signature().who()}, ${Words.date(report.signature().at())}</span>@endif
+      @if(!report.needsSignature() && report.signature() != null)<span class="soft">signed by ${report.signature().who()}, ${PageFormat.date(report.signature().at())}</span>@endif
       @template.kit.cli("holdfast reconcile")</header>
     @if(!report.corrupt().isEmpty())
-      <div class="notice bad">@template.kit.i("cross")<div>The sites have different backups of the same job: ${Checks.some(report.corrupt().stream().map(c -> c.clientName()).toList())}. <a href="/storage#verify">Verify the stores.</a></div></div>
+      <div class="notice bad">@template.kit.i("cross")<div>The sites have different backups of the same job: ${FailoverChecklists.some(report.corrupt().stream().map(c -> c.clientName()).toList())}. <a href="/storage#verify">Verify the stores.</a></div></div>
     @endif
     @if(rows.all() > 0)
       <table>
@@ -37,7 +37,7 @@
       </table>
       @template.dr.more(rows)
     @endif
-    @if(sites.phase() == Sites.Phase.UNSIGNED && visit.rights().may(Permission.MOVE))
+    @if(sites.phase() == SiteStatusSummary.Phase.UNSIGNED && visit.rights().may(Permission.MOVE))
       <form class="confirm space" method="post" action="/dr/sign">
         <p>Signing says that you have looked. What is not applied stays as it is here; the report stays, too.</p>
         @template.dr.confirm(visit, sites.view().name(), "Sign the report", "holdfast reconcile sign")

@@ -1,26 +1,26 @@
 @import io.holdfast.node.console.*
-@import io.holdfast.web.model.Sites
-@import io.holdfast.web.page.Words
+@import io.holdfast.web.model.SiteStatusSummary
+@import io.holdfast.web.page.PageFormat
 @import io.holdfast.node.console.dr.*
 @import io.holdfast.node.api.*
-@param Visit visit
+@param ConsoleRequest visit
 @param StandingView.Side side
 !{var sites = visit.sites();}
-<section class="site ${Sites.isSilent(side) ? "lost" : sites.is(side).equals("active") ? "active" : ""}" aria-label="Site ${Sites.name(side)}">
+<section class="site ${SiteStatusSummary.isSilent(side) ? "lost" : sites.is(side).equals("active") ? "active" : ""}" aria-label="Site ${SiteStatusSummary.name(side)}">
   <h2>${side.site()} @template.kit.badge(sites.tone(side), sites.is(side))</h2>
   <dl class="kv">
     <dt>Nodes</dt>
     <dd>@for(var node : side.nodes())<div>
       @if(node.role() == null)${node.id()} does not answer
       @elseif(node.id().equals(sites.view().node()))${node.id()}${node.leader() ? ", leader" : ""} <span class="tag">you are here</span>
-      @else<a href="${Sites.console(node.address(), visit.request().getPath())}">${node.id()}</a>${node.leader() ? ", leader" : ""}@endif
+      @else<a href="${SiteStatusSummary.console(node.address(), visit.request().getPath())}">${node.id()}</a>${node.leader() ? ", leader" : ""}@endif
     </div>@endfor</dd>
-    @if(!Sites.isSilent(side))
+    @if(!SiteStatusSummary.isSilent(side))
       @for(var store : visit.status().stores())
         @if(store.site().equals(side.site()))<dt>Storage</dt><dd>${store.endpoint()}, @if(store.reachable())${Sizes.of(store.packBytes())}@else<span class="bad">no answer</span>@endif</dd>@endif
       @endfor
       @for(var catalog : visit.status().catalogs())
-        @if(catalog.site().equals(side.site()))<dt>Catalog</dt><dd>${catalog.name()}, @if(catalog.reachable())${Words.count(catalog.pieces(), "backup")}@else<span class="bad">no answer</span>@endif</dd>@endif
+        @if(catalog.site().equals(side.site()))<dt>Catalog</dt><dd>${catalog.name()}, @if(catalog.reachable())${PageFormat.count(catalog.pieces(), "backup")}@else<span class="bad">no answer</span>@endif</dd>@endif
       @endfor
     @elseif(side.equals(sites.passive()))
       <dt>If it returns</dt><dd>it catches up, and gives no orders</dd>

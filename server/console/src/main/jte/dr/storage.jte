@@ -1,10 +1,10 @@
 @import io.holdfast.node.api.*
 @import io.holdfast.node.console.*
-@import io.holdfast.web.page.Links
-@import io.holdfast.web.page.Words
+@import io.holdfast.web.page.PageLinks
+@import io.holdfast.web.page.PageFormat
 @import io.holdfast.node.console.dr.*
 @import io.holdfast.standard.Permission
-@param Visit visit
+@param ConsoleRequest visit
 @param StoragePage model
 !{boolean led = visit.sites().hasLeader(); boolean maintains = led && visit.rights().may(Permission.MAINTAIN); boolean keeps = led && visit.rights().may(Permission.HOLD);}
 !{boolean admin = led && visit.rights().may(Permission.ADMINISTER); boolean moves = led && visit.rights().may(Permission.MOVE) && !visit.sites().hasOneSite();}
@@ -35,7 +35,7 @@
   @if(model.devices().value() != null)
     <p class="note space">Devices:
       @for(var device : model.devices().value())
-        @if(admin)<a href="${Links.to("/do/device/set", "0", device.name(), "back", "/storage")}">${device.name()}</a>@else${device.name()}@endif (${device.info().get("location")} at ${device.info().get("storage")}).
+        @if(admin)<a href="${PageLinks.to("/do/device/set", "0", device.name(), "back", "/storage")}">${device.name()}</a>@else${device.name()}@endif (${device.info().get("location")} at ${device.info().get("storage")}).
       @endfor
       @if(admin)<a href="/do/device/add?back=/storage">Add one …</a>@endif</p>
   @endif
@@ -52,7 +52,7 @@
         <table>
           <thead><tr><th>Client</th><th class="num">Newest backup</th><th class="num">All its backups</th><th class="p3">Of ${Sizes.of(all)}</th></tr></thead>
           <tbody>@for(var client : biggest)
-            <tr><td><a href="${Links.client(client.name())}">${client.name()}</a></td><td class="num">${Sizes.of(client.sizeBytes())}</td><td class="num">${Sizes.of(StoragePage.size(client))}</td>
+            <tr><td><a href="${PageLinks.client(client.name())}">${client.name()}</a></td><td class="num">${Sizes.of(client.sizeBytes())}</td><td class="num">${Sizes.of(StoragePage.size(client))}</td>
               <td class="p3"><meter max="${all}" value="${StoragePage.size(client)}" aria-label="Share of all backups"></meter></td></tr>
           @endfor</tbody>
         </table>
@@ -65,8 +65,8 @@
     @if(model.gc().value() != null)
       !{var gc = model.gc().value();}
       @template.dr.checks(StoragePage.collection(gc))
-      <p class="note space">Expired, and not yet gone everywhere: ${Words.count(gc.expired(), "backup")}.
-        @if(gc.keptAtOneSite() > 0)Kept by one site alone: ${Words.count(gc.keptAtOneSite())}.@endif
+      <p class="note space">Expired, and not yet gone everywhere: ${PageFormat.count(gc.expired(), "backup")}.
+        @if(gc.keptAtOneSite() > 0)Kept by one site alone: ${PageFormat.count(gc.keptAtOneSite())}.@endif
         @if(!gc.runs().isEmpty())<a href="/do/gc/status?back=/storage">Last run</a>: @template.kit.time(visit, gc.runs().getLast().began()).@endif</p>
       <div class="row space"><a class="btn" href="/storage/why">Why each byte stays</a>@if(maintains)<a class="btn" href="/do/gc?back=/storage">Collect now …</a>@endif</div>
     @endif
@@ -76,18 +76,18 @@
   <header><h2 id="endings-title">About to end</h2><span class="soft">ended by a person or by retention, and not too late to take back</span>@template.kit.cli("holdfast undelete")</header>
   @template.dr.unknown(model.endings())
   @if(model.endings().value() != null)
-    !{var rows = Rows.of(visit, "endings", model.endings().value());}
+    !{var rows = PagedRows.of(visit, "endings", model.endings().value());}
     @if(rows.all() == 0)<p>Nothing. What ends by age, the <a href="/policies">policies</a> say.</p>
     @else
       <table>
         <thead><tr><th>What</th><th>Ends</th><th class="p2">Ended by</th>@if(keeps)<th><span class="sr">Action</span></th>@endif</tr></thead>
         <tbody>@for(var ending : rows.shown())
           <tr><td>${ending.what()}</td><td>@template.kit.time(visit, ending.due())</td><td class="p2">${ending.who()}<small>${ending.reason()}</small></td>
-            @if(keeps)<td class="num"><a class="btn" href="${Links.to("/do/undelete", "0", ending.id(), "back", "/storage")}">Keep it …</a></td>@endif</tr>
+            @if(keeps)<td class="num"><a class="btn" href="${PageLinks.to("/do/undelete", "0", ending.id(), "back", "/storage")}">Keep it …</a></td>@endif</tr>
         @endfor</tbody>
       </table>
       @template.dr.more(rows)
-      @if(keeps && rows.all() > 1)<p class="space"><a class="btn" href="/do/undelete?all=true&amp;back=/storage">Keep all ${Words.count(rows.all())} …</a></p>@endif
+      @if(keeps && rows.all() > 1)<p class="space"><a class="btn" href="/do/undelete?all=true&amp;back=/storage">Keep all ${PageFormat.count(rows.all())} …</a></p>@endif
     @endif
   @endif
 </section>
@@ -95,18 +95,18 @@
   <header><h2 id="holds-title">Legal holds</h2><span class="soft">kept, whatever the policy says</span>@if(keeps)<a href="/do/hold/add?back=/storage">Put a hold …</a>@endif</header>
   @template.dr.unknown(model.holds())
   @if(model.holds().value() != null)
-    !{var rows = Rows.of(visit, "holds", model.holds().value());}
+    !{var rows = PagedRows.of(visit, "holds", model.holds().value());}
     @if(rows.all() == 0)<p>None.</p>
     @else
       <table>
         <thead><tr><th>What</th><th class="p2">Since</th><th>Put by</th><th><span class="sr">End</span></th></tr></thead>
         <tbody>@for(var hold : rows.shown())
           <tr><td>@if(hold.piece() != null)One backup<small>${hold.piece().toString()}</small>
-              @elseif(hold.clientName() != null)<a href="${Links.client(hold.clientName())}">${hold.clientName()}</a><small>all its backups</small>
+              @elseif(hold.clientName() != null)<a href="${PageLinks.client(hold.clientName())}">${hold.clientName()}</a><small>all its backups</small>
               @else A client that is gone<small>${String.valueOf(hold.client())}</small>@endif</td>
             <td class="p2">@template.kit.time(visit, hold.since())</td><td>${hold.who()}<small>${hold.reason()}</small></td>
             <td class="num">@if(hold.until() != null)ends @template.kit.time(visit, hold.until())
-              @elseif(keeps)<a class="btn" href="${Links.to("/do/hold/release", "0", hold.id(), "back", "/storage")}">Release …</a>@endif</td></tr>
+              @elseif(keeps)<a class="btn" href="${PageLinks.to("/do/hold/release", "0", hold.id(), "back", "/storage")}">Release …</a>@endif</td></tr>
         @endfor</tbody>
       </table>
       @template.dr.more(rows)

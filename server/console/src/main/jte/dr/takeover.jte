@@ -1,12 +1,12 @@
 @import io.holdfast.node.console.*
-@import io.holdfast.web.model.Sites
-@import io.holdfast.web.page.Words
+@import io.holdfast.web.model.SiteStatusSummary
+@import io.holdfast.web.page.PageFormat
 @import io.holdfast.node.console.dr.*
 @import io.holdfast.node.console.dr.TakeoverPage.State
 @import io.holdfast.standard.Permission
-@param Visit visit
+@param ConsoleRequest visit
 @param TakeoverPage model
-!{var sites = model.sites(); var state = model.state(); var here = Sites.name(sites.here()); var there = Sites.name(sites.there());}
+!{var sites = model.sites(); var state = model.state(); var here = SiteStatusSummary.name(sites.here()); var there = SiteStatusSummary.name(sites.there());}
 !{boolean open = state == State.LOST || state == State.NEEDS_FORCE || state == State.ANSWERS || state == State.REFUSED;}
 @template.kit.bare(visit = visit, title = model.title(), look = "war", content = @`
 <div class="tape" aria-hidden="true"></div>
@@ -16,8 +16,8 @@
     <p class="soft">Holdfast <b>${sites.view().name()}</b>, seen from node ${sites.view().node()} at ${here}</p>
     <div id="title" class="space" role="status" data-live="${state == State.RUNNING ? "1" : open && state != State.ANSWERS ? "2" : "8"}">
       <h1>${model.title()}</h1>
-      @if(model.done().isPresent())<p class="clock">Writable <b>${Checks.millis(model.done().get().writableMillis())}</b> after the command</p>
-      @elseif(state == State.DONE)<p class="clock">${Words.exact(sites.view().change().at())}, by ${sites.view().change().kind().equals("AUTOMATIC") ? "itself" : sites.view().change().who()}</p>@endif
+      @if(model.done().isPresent())<p class="clock">Writable <b>${FailoverChecklists.millis(model.done().get().writableMillis())}</b> after the command</p>
+      @elseif(state == State.DONE)<p class="clock">${PageFormat.exact(sites.view().change().at())}, by ${sites.view().change().kind().equals("AUTOMATIC") ? "itself" : sites.view().change().who()}</p>@endif
     </div>
     <div id="sides" data-live>
       @if(open)
@@ -40,7 +40,7 @@
     @endif
     <section aria-labelledby="w1">
       @if(state == State.NEEDS_FORCE && sites.linked())
-        <h2 id="w1">${Sites.title(sites.there())} is alive</h2>
+        <h2 id="w1">${SiteStatusSummary.title(sites.there())} is alive</h2>
         <p>Take over by force only if it must not go on. Its jobs are broken off. <a href="/dr">A planned move</a> loses nothing.</p>
       @else
         <h2 id="w1">Ask somebody who can see it</h2>
@@ -93,9 +93,9 @@
         <div class="row">
           @if(visit.rights().maySomewhere(Permission.RESTORE))<a class="btn primary" href="/restore">@template.kit.i("restore")Restore something</a>@endif
           <a class="btn" href="/dr?show=loss">See what may be lost${sites.atDr() ? ", and the way home" : ""}</a></div>
-        @if(sites.view().waiting() > 0)<div class="notice warn space">@template.kit.i("warn")<div>@if(sites.view().backedUp() == 0)<b>No client is backed up now.</b> @endif${Words.count(sites.view().waiting(), "client")} will not be backed up until the local site is back, unless you add a stand-in at DR.</div><a class="btn" href="/clients">See the clients</a></div>@endif
+        @if(sites.view().waiting() > 0)<div class="notice warn space">@template.kit.i("warn")<div>@if(sites.view().backedUp() == 0)<b>No client is backed up now.</b> @endif${PageFormat.count(sites.view().waiting(), "client")} will not be backed up until the local site is back, unless you add a stand-in at DR.</div><a class="btn" href="/clients">See the clients</a></div>@endif
         @if(sites.view().backedUp() > 0)<p class="space">The name of a client now means its machine at DR. Restore onto it first: the next backup is of that machine.</p>@endif
-        <p class="space soft">@if(sites.linked())${Sites.title(sites.there())} answers, and cannot do harm@else If ${there} comes back by itself, it cannot do harm@endif: it is fenced as soon as it hears of this.</p>
+        <p class="space soft">@if(sites.linked())${SiteStatusSummary.title(sites.there())} answers, and cannot do harm@else If ${there} comes back by itself, it cannot do harm@endif: it is fenced as soon as it hears of this.</p>
       </section>
     @endif
   @endif

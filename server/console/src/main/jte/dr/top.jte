@@ -1,5 +1,5 @@
-@param io.holdfast.node.console.Visit visit
-@param io.holdfast.node.console.dr.Head head
+@param io.holdfast.node.console.ConsoleRequest visit
+@param io.holdfast.node.console.dr.PageHeadline head
 @param String command
 @param java.util.List<io.holdfast.node.api.StatusView.Need> needs
 <div class="head" id="head" data-live>

@@ -1,9 +1,9 @@
 @import io.holdfast.node.api.*
 @import io.holdfast.node.console.*
-@import io.holdfast.web.page.Words
+@import io.holdfast.web.page.PageFormat
 @import io.holdfast.node.console.dr.*
-@param Visit visit
-@param Errand.Run<java.util.List<GcPlanView.Store>> model
+@param ConsoleRequest visit
+@param BackgroundTask.Run<java.util.List<GcPlanView.Store>> model
 @template.kit.page(visit = visit, title = "Why each byte stays", content = @`
 @template.dr.again(model.running())
 <div id="why" data-live="${model.running() ? "1" : "8"}">
@@ -12,7 +12,7 @@
       <h1>@if(model.running())The stores count their bytes …@elseif(model.result() == null)The stores could not be asked
         @else !{long goes = model.result().stream().flatMap(s -> s.groups().stream()).filter(g -> g.outcome().equals("GOES")).mapToLong(g -> g.bytes()).sum();}
           The next collection frees ${goes == 0 ? "nothing" : Sizes.of(goes)}@endif</h1>
-      <p>As of ${Words.exact(model.began())}. Counting changes nothing. @if(!model.running())<a href="/storage/why">Count again</a>@endif</p></div>
+      <p>As of ${PageFormat.exact(model.began())}. Counting changes nothing. @if(!model.running())<a href="/storage/why">Count again</a>@endif</p></div>
     <div class="row">@template.kit.cli("holdfast gc --dry-run")</div>
   </div>
   @template.kit.error(model.error())

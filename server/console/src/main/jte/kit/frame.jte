@@ -1,2 +1,2 @@
-@param io.holdfast.node.console.Visit visit
+@param io.holdfast.node.console.ConsoleRequest visit
 @template.kit.page(visit = visit, title = "Console", content = @` `)

@@ -1,12 +1,12 @@
 @import io.holdfast.node.console.*
-@import io.holdfast.web.model.Sites
-@import io.holdfast.web.page.Words
+@import io.holdfast.web.model.SiteStatusSummary
+@import io.holdfast.web.page.PageFormat
 @import io.holdfast.standard.Endpoint
-@param Visit visit
+@param ConsoleRequest visit
 @param String title
 @param gg.jte.Content content
 !{var status = visit.status();}
-!{var line = SiteLine.of(visit.sites(), status.rpoSeconds()); var sites = visit.sites(); var bar = line.bar().orElse(null);}
+!{var line = SiteStatusBanner.of(visit.sites(), status.rpoSeconds()); var sites = visit.sites(); var bar = line.bar().orElse(null);}
 @template.kit.bare(visit = visit, title = title, content = @`
 <a class="skip" href="#main">Skip to content</a>
 <div id="alarm" data-live role="status">
@@ -19,7 +19,7 @@
   <header class="top">
     <button class="btn quiet menu" type="button" data-menu aria-expanded="false" aria-controls="nav">@template.kit.i("menu")<span class="sr">Menu</span></button>
     <a class="brand" href="/">@template.kit.i("logo") Holdfast <small class="clip">${status.name()}</small></a>
-    <a class="siteline" href="/dr" id="siteline" data-live="${sites.phase() == Sites.Phase.ACTIVE_SILENT ? 3 : 0}">
+    <a class="siteline" href="/dr" id="siteline" data-live="${sites.phase() == SiteStatusSummary.Phase.ACTIVE_SILENT ? 3 : 0}">
       <b>${sites.active().site()}</b> ${sites.is(sites.active())}
       @if(!sites.hasOneSite())
         <svg class="link" viewBox="0 0 56 12" aria-hidden="true"><path d="${sites.linked() ? "M0 6h50M46 2l5 4-5 4" : "M0 6h18M38 6h18M24 2l8 8M32 2l-8 8"}" fill="none" stroke="currentColor" stroke-width="1.5"/></svg>
@@ -34,11 +34,11 @@
     </div>
   </header>
   <nav class="nav" id="nav" aria-label="Console">
-    @for(var item : Menu.of(visit.rights()))
+    @for(var item : ConsoleMenu.of(visit.rights()))
       @if(!item.heading().isEmpty())<h2>${item.heading()}</h2>@endif
       <a href="${item.path()}" aria-current="${item.has(visit.request().getPath()) ? "page" : null}">@template.kit.i(item.icon())${item.name()}
         @if(item.has("/jobs"))<span class="count" id="nav-jobs" data-live>${status.openJobs() == 0 ? "" : status.openJobs() + " running"}</span>@endif
-        @if(item.has("/clients"))<span class="count" id="nav-clients" data-live>${Words.count(status.clients().size())}</span>@endif
+        @if(item.has("/clients"))<span class="count" id="nav-clients" data-live>${PageFormat.count(status.clients().size())}</span>@endif
       </a>
     @endfor
   </nav>
@@ -54,7 +54,7 @@ ${content}
 <span id="consoles" data-live hidden>
   @for(var member : status.members())
     @if(!member.node().equals(status.node()) && !member.site().equals("witness"))
-      <a href="https://${Sites.console(Endpoint.parse(member.address())).toString()}/">Go to ${member.node()} at ${member.site()}</a>
+      <a href="https://${SiteStatusSummary.console(Endpoint.parse(member.address())).toString()}/">Go to ${member.node()} at ${member.site()}</a>
     @endif
   @endfor
 </span>

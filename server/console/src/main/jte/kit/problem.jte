@@ -1,6 +1,6 @@
 @import io.holdfast.node.console.*
 @import io.holdfast.web.page.ErrorPages
-@param Visit visit
+@param ConsoleRequest visit
 @param ErrorPages.Shown model
 !{gg.jte.Content said = @`<div class="empty" data-problem>@template.kit.i("warn")<h1>${model.title()}</h1><p>${model.what()}</p><p>${model.next()}</p><a class="btn" href="/">To the overview</a></div>`;}
 @if(model.framed())

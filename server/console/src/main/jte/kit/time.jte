@@ -1,5 +1,5 @@
-@import io.holdfast.web.page.Exchange
-@import io.holdfast.web.page.Words
-@param Exchange visit
+@import io.holdfast.web.page.WebExchange
+@import io.holdfast.web.page.PageFormat
+@param WebExchange visit
 @param io.holdfast.node.api.Moment at
-@if(at == null)<span class="soft">never</span>@else<time datetime="${at.iso()}" title="${Words.exact(at)}">${Words.when(at, visit.now())}</time>@endif
+@if(at == null)<span class="soft">never</span>@else<time datetime="${at.iso()}" title="${PageFormat.exact(at)}">${PageFormat.when(at, visit.now())}</time>@endif

@@ -1,10 +1,10 @@
 @import io.holdfast.node.api.*
 @import io.holdfast.node.console.*
-@import io.holdfast.web.page.Words
-@import io.holdfast.node.console.overview.Overview
+@import io.holdfast.web.page.PageFormat
+@import io.holdfast.node.console.overview.OverviewPage
 @import io.holdfast.standard.Permission
-@param Visit visit
-@param Overview model
+@param ConsoleRequest visit
+@param OverviewPage model
 @template.kit.page(visit = visit, title = "Overview", content = @`
 <div class="head">
   <div id="head" data-live><h1>${model.title()}</h1><p>${model.lead()}@if(model.status().mode().equals("DR")) <a href="/dr">See how to go home</a>@endif</p></div>
@@ -24,7 +24,7 @@
 </div>
 <div class="cols wide">
   <section class="block" id="needs" data-live aria-label="Needs you">
-    <header><h2>Needs you</h2><a href="/alerts">${Words.count(model.status().needs().size())} open</a></header>
+    <header><h2>Needs you</h2><a href="/alerts">${PageFormat.count(model.status().needs().size())} open</a></header>
     @if(model.needs().isEmpty())<p class="soft">@template.kit.i("check") Nothing.</p>@endif
     <ul class="steps asks">
       @for(var need : model.needs())
@@ -43,7 +43,7 @@
           @for(var period : model.periods())
             !{var sum = period.outcomes();}
             <tr><td>${period.name()}</td>
-              <td class="num"><a href="/jobs?days=${period.days()}">${Words.count(sum.good())}</a></td>
+              <td class="num"><a href="/jobs?days=${period.days()}">${PageFormat.count(sum.good())}</a></td>
               @template.overview.count(sum.good() - sum.atBoth(), "warn", "/jobs?outcome=one-site&days=" + period.days())
               @template.overview.count(sum.failed(), "bad", "/jobs?outcome=failed&days=" + period.days())
               @template.overview.count(sum.missed(), "bad", "/clients")
@@ -56,7 +56,7 @@
   <section class="block" id="running" data-live aria-label="Running now">
     <header><h2>Running now</h2><a href="/jobs">All jobs</a></header>
     @if(model.running().isEmpty())
-      <p class="soft">${model.status().openJobs() == 0 ? "No job runs." : Words.count(model.status().openJobs(), "job") + " open."}</p>
+      <p class="soft">${model.status().openJobs() == 0 ? "No job runs." : PageFormat.count(model.status().openJobs(), "job") + " open."}</p>
     @else
       <table>
         <thead class="sr"><tr><th>Job</th><th>Does</th><th>So far</th></tr></thead>
@@ -64,8 +64,8 @@
           @for(var job : model.running())
             <tr data-href="/jobs/${job.id().toString()}">
               <td><a href="/jobs/${job.id().toString()}">${job.clientName()}</a><small class="soft">${job.level()} ${job.kind()}</small></td>
-              <td class="grow">@template.kit.badge("live", "for " + Words.span(job.progress().seconds())) <span class="soft">${job.progress().phase()}</span></td>
-              <td class="num">${Sizes.of(job.progress().bytesRead())}<small class="soft">${Words.count(job.progress().files(), "file")}</small></td>
+              <td class="grow">@template.kit.badge("live", "for " + PageFormat.span(job.progress().seconds())) <span class="soft">${job.progress().phase()}</span></td>
+              <td class="num">${Sizes.of(job.progress().bytesRead())}<small class="soft">${PageFormat.count(job.progress().files(), "file")}</small></td>
             </tr>
           @endfor
         </tbody>
@@ -94,7 +94,7 @@
     !{long stored = model.days().stream().mapToLong(day -> day.outcomes().storedBytes()).sum();}
     !{double unit = stored > 10_000_000_000L ? 1e9 : stored > 1_000_000 ? 1e6 : 1e3;}
     <header><h2>Stored each day</h2><span class="soft">${unit == 1e9 ? "GB" : unit == 1e6 ? "MB" : "kB"}, after deduplication</span></header>
-    @template.kit.chart("Backups have stored " + Sizes.of(stored) + " in 30 days", model.days().stream().map(Overview::noon).toList(), model.days().stream().map(day -> day.outcomes().storedBytes() / unit).toList(), true)
+    @template.kit.chart("Backups have stored " + Sizes.of(stored) + " in 30 days", model.days().stream().map(OverviewPage::noon).toList(), model.days().stream().map(day -> day.outcomes().storedBytes() / unit).toList(), true)
   </section>
 </div>
 `)

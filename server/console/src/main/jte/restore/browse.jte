@@ -1,27 +1,27 @@
 @import io.holdfast.node.api.*
 @import io.holdfast.node.console.*
-@import io.holdfast.web.page.Links
-@import io.holdfast.web.page.Words
+@import io.holdfast.web.page.PageLinks
+@import io.holdfast.web.page.PageFormat
 @import io.holdfast.node.console.restore.*
 @import io.holdfast.web.model.BackupChoices
-@import io.holdfast.web.model.Selection
-@param Visit visit
+@import io.holdfast.web.model.RestoreSelection
+@param ConsoleRequest visit
 @param BrowseStep model
 @template.kit.page(visit = visit, title = "Restore", content = @`
   !{var piece = model.piece();}
-  @template.restore.head(visit, piece.clientName() + ", as it was on " + Words.date(piece.backupTime()), java.util.List.of("/restore"))
+  @template.restore.head(visit, piece.clientName() + ", as it was on " + PageFormat.date(piece.backupTime()), java.util.List.of("/restore"))
   @template.kit.silent(model.silent())
   @if(!BackupChoices.isWhole(piece))
     <div class="notice warn gap">@template.kit.i("warn")<div><b>This backup is incomplete.</b> ${piece.lacks().isEmpty() ? "It has only " + String.join(", ", piece.sources()) : "It lacks much of " + String.join(", ", piece.lacks())}.</div></div>
   @elseif(!model.backups().isEmpty() && !BackupChoices.isWhole(model.backups().getFirst()))
-    <div class="notice gap">@template.kit.i("info")<div>The newer backup of ${Words.date(model.backups().getFirst().backupTime())} is incomplete.</div></div>
+    <div class="notice gap">@template.kit.i("info")<div>The newer backup of ${PageFormat.date(model.backups().getFirst().backupTime())} is incomplete.</div></div>
   @endif
   @if(!piece.dumps().isEmpty())
-    <div class="notice gap">@template.kit.i("info")<div>This page restores a dump as files. Bring back what was dumped:@for(String dump : piece.dumps()) <a href="${Links.to("/do/restore", "0", piece.piece() + ":" + dump)}">${dump}</a>@endfor</div></div>
+    <div class="notice gap">@template.kit.i("info")<div>This page restores a dump as files. Bring back what was dumped:@for(String dump : piece.dumps()) <a href="${PageLinks.to("/do/restore", "0", piece.piece() + ":" + dump)}">${dump}</a>@endfor</div></div>
   @endif
   <div class="cols wide">
     <section class="stack" aria-labelledby="path">
-      <header class="row apart"><h2 id="path" class="path">@for(String folder : model.above())<a href="${model.link(folder)}">${folder.equals(piece.root()) ? folder : Selection.name(folder)}</a>${folder.equals("/") ? " " : " / "}@endfor${model.above().isEmpty() ? model.path() : Selection.name(model.path())}</h2>
+      <header class="row apart"><h2 id="path" class="path">@for(String folder : model.above())<a href="${model.link(folder)}">${folder.equals(piece.root()) ? folder : RestoreSelection.name(folder)}</a>${folder.equals("/") ? " " : " / "}@endfor${model.above().isEmpty() ? model.path() : RestoreSelection.name(model.path())}</h2>
         @if(model.error() == null && !model.isFile())<span class="soft">${model.range()}</span>@endif</header>
       @if(model.isClosed())
         @template.restore.closed(visit, model)
@@ -43,9 +43,9 @@
       <form action="/restore" class="row bottom">@template.restore.carried(null, "path", model.path(), model.via())<input type="hidden" name="client" value="${piece.clientName()}">
         <div class="field"><label for="day">Or the end of a day</label><input id="day" name="day" type="date" required></div><button class="btn">Show that day</button></form>
       @if(!model.isFile() && !model.versions().isEmpty())
-        <div><h3 class="label">Versions of ${Selection.name(model.path())}</h3><ul class="steps">
+        <div><h3 class="label">Versions of ${RestoreSelection.name(model.path())}</h3><ul class="steps">
           @for(var version : model.versions())
-            <li>@template.kit.i(model.has(version) ? "check" : "clock")<a href="${Links.to("/restore", "piece", version.piece(), "path", model.path())}" aria-current="${model.has(version) ? "true" : null}">${Words.exact(version.last())}</a><span class="num">in ${Words.count(version.backups(), "backup")}</span></li>
+            <li>@template.kit.i(model.has(version) ? "check" : "clock")<a href="${PageLinks.to("/restore", "piece", version.piece(), "path", model.path())}" aria-current="${model.has(version) ? "true" : null}">${PageFormat.exact(version.last())}</a><span class="num">in ${PageFormat.count(version.backups(), "backup")}</span></li>
           @endfor
         </ul></div>
       @endif

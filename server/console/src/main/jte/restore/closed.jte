@@ -1,11 +1,11 @@
 @import io.holdfast.node.api.*
 @import io.holdfast.node.console.*
-@import io.holdfast.web.page.Links
+@import io.holdfast.web.page.PageLinks
 @import io.holdfast.node.console.restore.*
-@param Visit visit
+@param ConsoleRequest visit
 @param BrowseStep model
 <div class="notice bad" role="alert">@template.kit.i("cross")<div><b>No agent has opened this backup.</b> ${model.error().getMessage()}</div></div>
-<p>Servers know no names: only the agent of <a href="${Links.client(model.piece().clientName())}">${model.piece().clientName()}</a> and its stand-in at DR have the key.
+<p>Servers know no names: only the agent of <a href="${PageLinks.client(model.piece().clientName())}">${model.piece().clientName()}</a> and its stand-in at DR have the key.
   @if(model.clients().canTakeBack(model.piece()))If it is stopped, start it on its machine with <code>systemctl start holdfast-agent@NAME</code>.@endif
   With the passphrase, another client can open the backup and receive its files.</p>
 <form method="post" action="/restore/open" class="stack narrow">@template.kit.csrf(visit)

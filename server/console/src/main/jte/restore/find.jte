@@ -1,11 +1,11 @@
 @import io.holdfast.node.api.*
 @import io.holdfast.node.console.*
-@import io.holdfast.web.page.Links
-@import io.holdfast.web.page.Words
+@import io.holdfast.web.page.PageLinks
+@import io.holdfast.web.page.PageFormat
 @import io.holdfast.node.console.restore.*
-@import io.holdfast.web.model.JobStep
-@import io.holdfast.web.model.Selection
-@param Visit visit
+@import io.holdfast.web.model.RestoreJobStep
+@import io.holdfast.web.model.RestoreSelection
+@param ConsoleRequest visit
 @param FindStep model
 @template.kit.page(visit = visit, title = "Restore", content = @`
   !{var found = model.found();}
@@ -19,7 +19,7 @@
       <button class="btn primary">Find</button>
     </form>
     <p class="note space" id="how">A part of a name, or *.xlsx. Each client searched learns what you look for.</p>
-    <p class="note gap">Or take a whole client: @for(String name : model.clients().names(8))<a href="${Links.to("/restore", "client", name)}">${name}</a>, @endfor<a href="/clients">all ${Words.count(model.clients().all().size())}</a></p>
+    <p class="note gap">Or take a whole client: @for(String name : model.clients().names(8))<a href="${PageLinks.to("/restore", "client", name)}">${name}</a>, @endfor<a href="/clients">all ${PageFormat.count(model.clients().all().size())}</a></p>
   @endif
   @template.kit.error(model.error())
   @if(found != null)
@@ -27,8 +27,8 @@
       <%-- When nobody indexes any more the live part is gone, and the page loads anew. --%>
       !{boolean indexing = !found.gapsOf(FoundView.Cause.INDEXING).isEmpty();}
       <div class="notice warn" id="${indexing ? "indexing" : "gaps"}" data-live="${indexing ? "5" : null}">@template.kit.i("warn")<div><b>Not everything was searched.</b> <a href="${visit.address()}">Search again</a>
-        @for(var gap : found.gaps().stream().limit(JobStep.ROWS).toList())<p class="space"><a href="${Links.to("/restore", "client", gap.client())}">${gap.client()}</a>: ${gap.message()}.</p>@endfor
-        @if(found.gaps().size() > JobStep.ROWS)<p class="space">The command below names ${found.gaps().size() - JobStep.ROWS} more.</p>@endif</div></div>
+        @for(var gap : found.gaps().stream().limit(RestoreJobStep.ROWS).toList())<p class="space"><a href="${PageLinks.to("/restore", "client", gap.client())}">${gap.client()}</a>: ${gap.message()}.</p>@endfor
+        @if(found.gaps().size() > RestoreJobStep.ROWS)<p class="space">The command below names ${found.gaps().size() - RestoreJobStep.ROWS} more.</p>@endif</div></div>
     @endif
     @if(found.hits().isEmpty())
       <div class="empty">@template.kit.i("search")@if(found.gaps().isEmpty())<h2>Not in ${found.searched()}</h2><p>Try a shorter part of the name. A file that was deleted before the oldest backup that is kept cannot be found.</p>@else<h2>It may still be in a backup</h2><p>See above what could not be searched. The name of a client there leads to its backups.</p>@endif</div>
@@ -39,8 +39,8 @@
           <tbody>
           @for(var hit : found.hits())
             !{var newest = hit.versions().getFirst();}
-            <tr><td><a href="${FindStep.link(hit)}" autofocus="${hit.equals(found.hits().getFirst())}">${Selection.name(hit.path())}</a><small class="soft">${hit.client()} ${Selection.parent(hit.path())}@if(hit.goneSince() != null), gone since ${Words.date(hit.goneSince())}@endif</small></td>
-              <td class="p2"><svg class="versions-line" viewBox="0 0 182 16" aria-hidden="true"><rect class="f-none" y="7.5" width="182" height="1"/><path class="f-accent" d="${FindStep.marks(hit, visit.now())}"/></svg><small class="soft">${Words.count(hit.allVersions(), "version")}</small></td>
+            <tr><td><a href="${FindStep.link(hit)}" autofocus="${hit.equals(found.hits().getFirst())}">${RestoreSelection.name(hit.path())}</a><small class="soft">${hit.client()} ${RestoreSelection.parent(hit.path())}@if(hit.goneSince() != null), gone since ${PageFormat.date(hit.goneSince())}@endif</small></td>
+              <td class="p2"><svg class="versions-line" viewBox="0 0 182 16" aria-hidden="true"><rect class="f-none" y="7.5" width="182" height="1"/><path class="f-accent" d="${FindStep.marks(hit, visit.now())}"/></svg><small class="soft">${PageFormat.count(hit.allVersions(), "version")}</small></td>
               <td class="nowrap p2">@template.kit.time(visit, newest.modified())</td><td class="num p2">${newest.folder() ? "folder" : Sizes.of(newest.size())}</td>
               <td class="num"><a class="btn" href="${FindStep.link(hit)}" tabindex="-1">Choose<span class="p2"> a version</span></a></td></tr>
           @endfor

@@ -1,9 +1,9 @@
 @import io.holdfast.node.api.*
 @import io.holdfast.node.console.*
-@import io.holdfast.web.model.JobStep
-@param Visit visit
-@param JobStep model
+@import io.holdfast.web.model.RestoreJobStep
+@param ConsoleRequest visit
+@param RestoreJobStep model
 @if(!model.files().isEmpty())
   <ul class="steps" aria-label="Files">@for(var line : model.files())<li>@template.kit.i("file")<span class="path">${line.path()} <span class="soft">${line.message()}</span></span></li>@endfor</ul>
-  @if(model.files().size() == JobStep.ROWS)<p class="note">These are the first ${JobStep.ROWS}; see <a href="/jobs/${model.job().id().toString()}">the job's log</a>.</p>@endif
+  @if(model.files().size() == RestoreJobStep.ROWS)<p class="note">These are the first ${RestoreJobStep.ROWS}; see <a href="/jobs/${model.job().id().toString()}">the job's log</a>.</p>@endif
 @endif

@@ -1,11 +1,11 @@
 @import io.holdfast.node.api.*
 @import io.holdfast.node.console.*
-@import io.holdfast.web.page.Words
-@import io.holdfast.web.model.JobStep
-@param Visit visit
-@param JobStep model
+@import io.holdfast.web.page.PageFormat
+@import io.holdfast.web.model.RestoreJobStep
+@param ConsoleRequest visit
+@param RestoreJobStep model
 !{var chosen = model.plan().selection();}
-<p class="sentence"><b>${chosen.what()}</b> of ${chosen.piece().clientName()}, from the backup of <b>${Words.date(chosen.piece().backupTime())}</b>, to <b>${model.plan().target()}</b> on ${model.plan().client()}.</p>
+<p class="sentence"><b>${chosen.what()}</b> of ${chosen.piece().clientName()}, from the backup of <b>${PageFormat.date(chosen.piece().backupTime())}</b>, to <b>${model.plan().target()}</b> on ${model.plan().client()}.</p>
 @template.kit.error(model.error())
 @if(!model.job().message().isEmpty() && (model.job().state() != JobView.State.COMPLETE || model.counted().isEmpty()))
   !{String tone = model.job().state().succeeded() ? "warn" : "bad";}

@@ -1,9 +1,9 @@
 @import io.holdfast.node.api.*
 @import io.holdfast.node.console.*
-@import io.holdfast.web.page.Words
-@import io.holdfast.web.model.JobStep
-@param Visit visit
-@param JobStep model
+@import io.holdfast.web.page.PageFormat
+@import io.holdfast.web.model.RestoreJobStep
+@param ConsoleRequest visit
+@param RestoreJobStep model
 @template.kit.page(visit = visit, title = "Restore", content = @`
   !{var job = model.job(); var done = job.progress();}
   <div class="head"><div><h1>${model.title()}</h1></div></div>
@@ -13,10 +13,10 @@
       <%-- When this part is gone, the page loads anew. --%>
       <div class="stack" id="running" data-live="1">
         @if(model.expectedBytes() > 0)<progress class="tall" max="${model.expectedBytes()}" value="${done.bytesRead()}" aria-label="Restored"></progress>@else<progress class="tall" aria-label="Restored"></progress>@endif
-        <p class="soft">@if(done.phase().startsWith(JobView.Progress.WAITS))It ${done.phase()}. @endif${Words.count(done.files(), "file")}, ${Sizes.of(done.bytesRead())}@if(model.expectedBytes() > 0) of ${Sizes.of(model.expectedBytes())}@endif in ${Words.span(done.seconds())}.
+        <p class="soft">@if(done.phase().startsWith(JobView.Progress.WAITS))It ${done.phase()}. @endif${PageFormat.count(done.files(), "file")}, ${Sizes.of(done.bytesRead())}@if(model.expectedBytes() > 0) of ${Sizes.of(model.expectedBytes())}@endif in ${PageFormat.span(done.seconds())}.
           You may close this page; the job goes on. <a href="${visit.address()}">Look again</a></p></div>
     @elseif(job.state().succeeded())
-      <div class="notice good" role="status">@template.kit.i("check")<div>${Sizes.of(done.bytesRead())} written in ${Words.span(done.seconds())}.</div></div>
+      <div class="notice good" role="status">@template.kit.i("check")<div>${Sizes.of(done.bytesRead())} written in ${PageFormat.span(done.seconds())}.</div></div>
     @else
       <p>What was written so far stays there. <a href="${model.plan().selection().whereLink()}">Try again</a></p>
     @endif

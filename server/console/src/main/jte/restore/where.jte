@@ -1,16 +1,16 @@
 @import io.holdfast.node.api.*
 @import io.holdfast.node.console.*
-@import io.holdfast.web.page.Words
+@import io.holdfast.web.page.PageFormat
 @import io.holdfast.node.console.restore.*
-@param Visit visit
-@param WhereStep model
+@param ConsoleRequest visit
+@param DestinationStep model
 @template.kit.page(visit = visit, title = "Restore", content = @`
   !{var chosen = model.selection(); var piece = chosen.piece();}
   @template.restore.head(visit, "Where should it go?", java.util.List.of("/restore", chosen.browseLink()))
   <form method="post" action="/restore/check" class="stack narrow where">@template.kit.csrf(visit)
     @template.restore.carried(piece.piece(), "folder", chosen.folder(), "")
     @for(String name : chosen.names())<input type="hidden" name="name" value="${name}">@endfor
-    <p class="sentence"><b>${chosen.what()}</b> of ${piece.clientName()}, from the backup of <b>${Words.date(piece.backupTime())}</b>.</p>
+    <p class="sentence"><b>${chosen.what()}</b> of ${piece.clientName()}, from the backup of <b>${PageFormat.date(piece.backupTime())}</b>.</p>
     @template.kit.error(model.error())
     <fieldset class="stack"><legend>Where to</legend>
       @if(model.clients().canTakeBack(piece))

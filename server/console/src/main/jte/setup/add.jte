@@ -1,7 +1,7 @@
 @import io.holdfast.node.console.*
 @import io.holdfast.node.console.setup.*
-@param Visit visit
-@param NewClient.Asking model
+@param ConsoleRequest visit
+@param ClientOnboarding.Form model
 @template.kit.page(visit = visit, title = "Add a client", content = @`
 <div class="head"><div><a class="crumb" href="/start">First steps</a><h1>Which system is to be protected?</h1><p>Its host name and its folders are enough; give an address only where the nodes know it by another. Then you get one line to paste on it.</p></div></div>
 @template.setup.wizard(0)

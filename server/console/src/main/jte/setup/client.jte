@@ -1,9 +1,9 @@
 @import io.holdfast.node.console.*
-@import io.holdfast.web.page.Links
-@import io.holdfast.web.page.Words
+@import io.holdfast.web.page.PageLinks
+@import io.holdfast.web.page.PageFormat
 @import io.holdfast.node.console.setup.*
-@param Visit visit
-@param NewClient model
+@param ConsoleRequest visit
+@param ClientOnboarding model
 !{var backup = model.backup();}
 @template.kit.page(visit = visit, title = "Set up " + model.name(), content = @`
 <div id="stage" data-live="${model.isRunning() ? "1" : "8"}">
@@ -19,12 +19,12 @@
       @else
         <span class="now">@template.kit.i("right")</span><div><b>Start the agent on ${where}</b>
         @if(agent.line() != null)
-          <small>Paste this there, as root. It is a secret, and works once, until ${Words.exact(agent.line().end())}.@if(agent.line().line().startsWith("echo")) This node has no packed agent to hand out: install the agent there first.@endif</small>
+          <small>Paste this there, as root. It is a secret, and works once, until ${PageFormat.exact(agent.line().end())}.@if(agent.line().line().startsWith("echo")) This node has no packed agent to hand out: install the agent there first.@endif</small>
           @template.kit.cli(agent.line().line())
           <small>This page notices it by itself.<noscript> Without script: load it again.</noscript></small>
         @else
           <small>Paste the line there that was shown when the client was added. It is a secret, and cannot be shown again.</small>
-          @if(Commands.may(visit, "client enrol"))<a class="btn space" href="${Links.to("/do/client/enrol", "0", model.name(), "site", agent.site(), "back", Links.to("/start/client", "client", model.name()))}">Make a new line</a>@endif
+          @if(CommandRunner.may(visit, "client enrol"))<a class="btn space" href="${PageLinks.to("/do/client/enrol", "0", model.name(), "site", agent.site(), "back", PageLinks.to("/start/client", "client", model.name()))}">Make a new line</a>@endif
         @endif</div>
       @endif
     </li>
@@ -32,7 +32,7 @@
   <li id="first-backup" data-live>
     @if(model.isBackedUp())
       <span class="good">@template.kit.i("check")</span><div><b>Backed up @template.kit.time(visit, backup.started())</b><small><a href="/jobs/${backup.id().toString()}">See the job</a></small>
-        <div class="row space"><a class="btn primary" href="/start">Next steps</a><a class="btn" href="${Links.client(model.name())}">Open ${model.name()}</a>@if(Commands.may(visit, "client add"))<a class="btn" href="/start/client">Add another</a>@endif</div></div>
+        <div class="row space"><a class="btn primary" href="/start">Next steps</a><a class="btn" href="${PageLinks.client(model.name())}">Open ${model.name()}</a>@if(CommandRunner.may(visit, "client add"))<a class="btn" href="/start/client">Add another</a>@endif</div></div>
     @elseif(!model.ready())
       <span class="soft">@template.kit.i("clock")</span><div><b class="soft">First backup</b><small>Once it has an agent at ${visit.status().activeSite()}, the active site.</small></div>
     @elseif(model.isRunning())
@@ -41,9 +41,9 @@
       <span class="now">@template.kit.i("right")</span><div><b>First backup</b>
         @if(backup != null)<p class="bad">${backup.message()} <a href="/jobs/${backup.id().toString()}">See the job</a></p>@endif
         @if(!model.unknown().isEmpty())<p class="warn">Its jobs are not known. ${model.unknown()}</p>@endif
-        @if(Commands.may(visit, "backup"))
-          <form class="space" method="post" action="${Links.to("/start/backup", "client", model.name())}">@template.kit.csrf(visit)<button class="btn primary">Back up now</button></form>
-          @template.kit.cli(Links.command("backup", model.name()))
+        @if(CommandRunner.may(visit, "backup"))
+          <form class="space" method="post" action="${PageLinks.to("/start/backup", "client", model.name())}">@template.kit.csrf(visit)<button class="btn primary">Back up now</button></form>
+          @template.kit.cli(PageLinks.command("backup", model.name()))
         @endif</div>
     @endif
   </li>

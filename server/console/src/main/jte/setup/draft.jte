@@ -1,30 +1,30 @@
 @import io.holdfast.node.console.*
-@import io.holdfast.web.page.Links
-@import io.holdfast.web.page.Words
+@import io.holdfast.web.page.PageLinks
+@import io.holdfast.web.page.PageFormat
 @import io.holdfast.node.console.setup.*
 @import io.holdfast.standard.PolicyResource.GreenAt
 @import io.holdfast.standard.TimeSpan
-@param Visit visit
+@param ConsoleRequest visit
 @param PolicyDraft draft
 @param io.holdfast.node.api.ApiException error
-!{var address = Links.to("/policies", "policy", draft.name());}
+!{var address = PageLinks.to("/policies", "policy", draft.name());}
 <section class="block space2" id="edit" aria-labelledby="edit-title">
-  <header><h2 id="edit-title">${draft.name()}</h2><span class="soft">${Words.count(draft.clients(), "client")}</span>
+  <header><h2 id="edit-title">${draft.name()}</h2><span class="soft">${PageFormat.count(draft.clients(), "client")}</span>
     <span>@if(draft.clients() == 0)@template.actions.link(visit, "policy remove", "Remove", draft.name(), "btn quiet")@endif@template.actions.link(visit, "policy set", "Lock, DR and more", draft.name(), "btn quiet")</span></header>
   @template.kit.error(error)
   <div class="cols edit">
     <form class="stack" id="draft" method="post" action="${address}#edit">@template.kit.csrf(visit)
       @for(var key : PolicyDraft.KEYS)<input type="hidden" name="was.${key}" value="${draft.was().get(key)}">@endfor
       <div class="field"><label for="rpo">At most this much may be lost</label><select id="rpo" name="rpo"><option value="">No target: the schedule alone</option>
-        @for(var rpo : draft.rpos())<option value="${rpo}" selected="${rpo.equals(draft.value("rpo"))}">${Policies.span(TimeSpan.parse(rpo))}</option>@endfor</select></div>
+        @for(var rpo : draft.rpos())<option value="${rpo}" selected="${rpo.equals(draft.value("rpo"))}">${PolicySummaries.span(TimeSpan.parse(rpo))}</option>@endfor</select></div>
       <fieldset class="stack tight"><legend>A backup is good when it is</legend>
         @for(var level : GreenAt.values())
-          <label class="choice"><input type="radio" name="green-at" value="${level.word()}" checked="${level.word().equals(draft.value("green-at"))}"><span>${Policies.goodAt(level)}</span>
+          <label class="choice"><input type="radio" name="green-at" value="${level.word()}" checked="${level.word().equals(draft.value("green-at"))}"><span>${PolicySummaries.goodAt(level)}</span>
             <small>${level == GreenAt.LOCAL ? "fastest; a loss of that site can take it" : level == GreenAt.DR_LOG ? "its data may still be on the way" : "it can be restored at either"}</small></label>
         @endfor</fieldset>
       <div class="field"><label for="keep">Keep</label><input id="keep" name="retention" class="mono" value="${draft.value("retention")}" required autocomplete="off" spellcheck="false" aria-describedby="keephelp wrong">
         <span class="note" id="keephelp">P30D is 30 days. Also: last, daily, weekly, monthly, yearly and a number; or forever.</span><span class="error" id="wrong">${draft.wrong()}</span></div>
-      <div class="row">@if(Commands.may(visit, "policy set"))<button id="save" class="btn primary ${draft.expiring() > 0 ? "danger" : ""}">${draft.button()}</button>@endif<noscript><button class="btn" name="try" value="1">Try it</button></noscript></div>
+      <div class="row">@if(CommandRunner.may(visit, "policy set"))<button id="save" class="btn primary ${draft.expiring() > 0 ? "danger" : ""}">${draft.button()}</button>@endif<noscript><button class="btn" name="try" value="1">Try it</button></noscript></div>
       <div id="save-line">@template.kit.cli(draft.command().line())</div>
     </form>
     <div aria-live="polite" hx-get="${address}" hx-trigger="input from:#draft delay:300ms" hx-include="#draft" hx-params="not csrf" hx-select="#simulated" hx-select-oob="#save,#save-line,#wrong"><div id="simulated">

@@ -1,12 +1,12 @@
 @import io.holdfast.node.console.*
-@import io.holdfast.web.page.Links
-@import io.holdfast.web.page.Words
+@import io.holdfast.web.page.PageLinks
+@import io.holdfast.web.page.PageFormat
 @import io.holdfast.node.console.setup.*
-@param Visit visit
+@param ConsoleRequest visit
 @param PolicyPage model
-!{var policies = Window.of(visit, "policies", model.all().policies());}
-!{var groups = Window.of(visit, "groups", model.all().groups());}
-!{var schedules = Window.of(visit, "schedules", model.all().schedules());}
+!{var policies = PaginationWindow.of(visit, "policies", model.all().policies());}
+!{var groups = PaginationWindow.of(visit, "groups", model.all().groups());}
+!{var schedules = PaginationWindow.of(visit, "schedules", model.all().schedules());}
 @template.kit.page(visit = visit, title = "Policies", content = @`
 <div id="policies" data-live>
   <div class="head"><div><h1>${model.all().title()}</h1><p>When something is backed up, when the backup counts as good, and how long it stays.</p></div>
@@ -14,7 +14,7 @@
   @if(policies.all() > 0)
     <table><thead><tr><th>Policy</th><th>Backs up</th><th class="p2">Good when it is</th><th class="p3">Keeps</th><th class="num p2">Clients</th><th>Is it met?</th></tr></thead><tbody>
       @for(var policy : policies.rows())
-        <tr><td><a href="${Links.to("/policies", "policy", policy.name(), "policies", visit.field("policies"))}#edit">${policy.name()}</a></td><td>${policy.backsUp()}</td><td class="p2">${policy.goodAt()}</td><td class="p3">${policy.keeps()}</td><td class="num p2">${Words.count(policy.clients())}</td>
+        <tr><td><a href="${PageLinks.to("/policies", "policy", policy.name(), "policies", visit.field("policies"))}#edit">${policy.name()}</a></td><td>${policy.backsUp()}</td><td class="p2">${policy.goodAt()}</td><td class="p3">${policy.keeps()}</td><td class="num p2">${PageFormat.count(policy.clients())}</td>
           <td><span class="${policy.met().tone()}">@template.kit.tone(policy.met().tone()) ${policy.met().word()}</span><small class="p2">${policy.met().why()}</small></td></tr>
       @endfor
     </tbody></table>
@@ -26,7 +26,7 @@
   @if(groups.all() == 0)<p class="soft">There is no group to show. A client needs one.</p>@else
     <table><thead><tr><th>Group</th><th>Policy</th><th class="p2">Schedule</th><th class="p3">Device</th><th class="num p2">Clients</th><th><span class="sr">Actions</span></th></tr></thead><tbody>
       @for(var group : groups.rows())
-        <tr><td class="label">${group.is().name()}</td><td>${group.is().policy()}</td><td class="p2">${group.is().schedule()}</td><td class="p3">${group.is().device()}</td><td class="num p2">${Words.count(group.clients())}</td>
+        <tr><td class="label">${group.is().name()}</td><td>${group.is().policy()}</td><td class="p2">${group.is().schedule()}</td><td class="p3">${group.is().device()}</td><td class="num p2">${PageFormat.count(group.clients())}</td>
           <td class="num">@if(group.clients() == 0)@template.actions.link(visit, "group remove", "Remove", group.is().name(), "btn quiet p2")@endif@template.actions.link(visit, "group set", "Change", group.is().name(), "btn quiet")</td></tr>
       @endfor
     </tbody></table>
@@ -37,7 +37,7 @@
   @if(schedules.all() == 0)<p class="soft">There is no schedule to show. A group needs one.</p>@else
     <table><thead><tr><th>Schedule</th><th>Starts</th><th class="p2">Level</th><th class="num p2">Groups</th><th><span class="sr">Actions</span></th></tr></thead><tbody>
       @for(var schedule : schedules.rows())
-        <tr><td class="label">${schedule.name()}</td><td>${schedule.when()}</td><td class="p2">${schedule.level()}</td><td class="num p2">${Words.count(schedule.groups())}</td>
+        <tr><td class="label">${schedule.name()}</td><td>${schedule.when()}</td><td class="p2">${schedule.level()}</td><td class="num p2">${PageFormat.count(schedule.groups())}</td>
           <td class="num">@if(schedule.groups() == 0)@template.actions.link(visit, "schedule remove", "Remove", schedule.name(), "btn quiet p2")@endif@template.actions.link(visit, "schedule set", "Change", schedule.name(), "btn quiet")</td></tr>
       @endfor
     </tbody></table>

@@ -1,11 +1,11 @@
 @import io.holdfast.node.console.*
-@import io.holdfast.web.page.Links
-@import io.holdfast.web.page.Words
+@import io.holdfast.web.page.PageLinks
+@import io.holdfast.web.page.PageFormat
 @import io.holdfast.node.console.setup.*
-@param Visit visit
+@param ConsoleRequest visit
 @param ReplicationTable model
 !{var tried = model.attempt(visit.field("identifier"));}
-!{var rows = Window.of(visit, "rows", model.rows());}
+!{var rows = PaginationWindow.of(visit, "rows", model.rows());}
 !{var twoSites = visit.status().members().stream().anyMatch(m -> m.site().equals("dr"));}
 @template.kit.page(visit = visit, title = "Replication table", content = @`
 <div id="head" data-live>
@@ -25,11 +25,11 @@
       <div class="result"><code class="said">@for(int i = 0; i < tried.parts().size(); i++)@if(i % 2 == 1)<mark>${tried.parts().get(i)}</mark>@else${tried.parts().get(i)}@endif@endfor</code></div>
       <p class="soft space">${tried.says()}</p>
     @endif
-    <div class="space">@template.kit.cli(Links.command("identifier", "rewrite", tried.typed(), "--site", "dr"))</div>
+    <div class="space">@template.kit.cli(PageLinks.command("identifier", "rewrite", tried.typed(), "--site", "dr"))</div>
   </div></div>
-  <p class="note row space">Try: @for(var example : model.examples().entrySet())<a href="${Links.to("/replication", "identifier", example.getValue())}">${example.getKey()}</a> @endfor</p>
+  <p class="note row space">Try: @for(var example : model.examples().entrySet())<a href="${PageLinks.to("/replication", "identifier", example.getValue())}">${example.getKey()}</a> @endfor</p>
 </section>
-<section class="block" id="rows" data-live aria-labelledby="rows-title"><header><h2 id="rows-title">Rows</h2><span class="soft">${Words.count(model.standIns(), "client")} with a DR address in the place of a row; ${Words.count(model.suspended())} without, suspended at DR</span></header>
+<section class="block" id="rows" data-live aria-labelledby="rows-title"><header><h2 id="rows-title">Rows</h2><span class="soft">${PageFormat.count(model.standIns(), "client")} with a DR address in the place of a row; ${PageFormat.count(model.suspended())} without, suspended at DR</span></header>
   @if(rows.all() == 0)
     <div class="empty">@template.kit.i("replication")<h3>No rows</h3><p>${twoSites ? "At DR nothing could be dialled." : "They are written when the DR site is added."}</p>@if(!twoSites)@template.actions.link(visit, "site add", "Add the site", "dr", "btn")@endif</div>
   @else
@@ -39,7 +39,7 @@
         !{var answers = row.answers(visit.status());}
         <tr><td class="num soft p2">${row.number()}</td><td class="mono said">${local}@if(row.is().local().port().isEmpty()) <span class="soft sans p2">any port</span>@endif</td><td class="mono said">${row.is().remote().toString()}</td>
           <td class="p2">@if(row.users().isEmpty())<span class="soft">nothing that can be dialled now</span>@else${String.join(", ", row.users().stream().limit(3).toList())}${row.users().size() > 3 ? " and " + (row.users().size() - 3) + " more" : ""}@endif
-            @if(row.clients() > 0)<small>for the backups of ${Words.count(row.clients(), "client")}</small>@endif</td>
+            @if(row.clients() > 0)<small>for the backups of ${PageFormat.count(row.clients(), "client")}</small>@endif</td>
           <td class="p3">@if(answers.isEmpty())<span class="soft">not watched</span>@elseif(answers.get())<span class="good">@template.kit.i("check") answers</span>@else<span class="warn">@template.kit.i("warn") no answer</span>@endif</td>
           <td class="num">@template.actions.link(visit, "replication remove", "Remove", local, "btn quiet p2")@template.actions.link(visit, "replication set", "Change", local, "btn quiet")</td></tr>
       @endfor

@@ -25,9 +25,9 @@ import io.holdfast.catalog.proto.v1.StoreFill;
 import io.holdfast.catalog.proto.v1.SweepReply;
 import io.holdfast.catalog.proto.v1.SweepRequest;
 import io.holdfast.standard.Epoch;
-import io.holdfast.transport.wire.Errors;
 import io.holdfast.transport.wire.RemoteException;
-import io.holdfast.transport.wire.Wire;
+import io.holdfast.transport.wire.RpcErrors;
+import io.holdfast.transport.wire.WireCodec;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.HashMap;
@@ -54,7 +54,7 @@ public final class CatalogClient implements CatalogHistory {
     /**
      * A client with a deadline of 30 s for each call.
      *
-     * @param contexts the context of each call: see {@link Wire#contexts}
+     * @param contexts the context of each call: see {@link WireCodec#contexts}
      */
     public CatalogClient(Channel channel, Supplier<RequestContext> contexts) {
         this(channel, contexts, DEFAULT_DEADLINE);
@@ -96,7 +96,7 @@ public final class CatalogClient implements CatalogHistory {
         GetRequest request =
                 GetRequest.newBuilder()
                         .setContext(contexts.get())
-                        .setPiece(Wire.bytes(piece))
+                        .setPiece(WireCodec.bytes(piece))
                         .build();
         GetReply reply;
         try {
@@ -124,7 +124,7 @@ public final class CatalogClient implements CatalogHistory {
                         .setContext(contexts.get())
                         .setLimit(limit)
                         .setIncludeForgotten(filter.includeForgotten());
-        filter.client().ifPresent(id -> request.setClient(Wire.bytes(id)));
+        filter.client().ifPresent(id -> request.setClient(WireCodec.bytes(id)));
         filter.dataPiece().ifPresent(request::setDataPiece);
         filter.fromMicros().ifPresent(request::setFromMicros);
         filter.toMicros().ifPresent(request::setToMicros);
@@ -157,7 +157,7 @@ public final class CatalogClient implements CatalogHistory {
         ForgetRequest request =
                 ForgetRequest.newBuilder()
                         .setContext(contexts.get())
-                        .setPiece(Wire.bytes(piece))
+                        .setPiece(WireCodec.bytes(piece))
                         .setReason(reason)
                         .build();
         return call(() -> stub().forget(request)).getSeq();
@@ -187,7 +187,9 @@ public final class CatalogClient implements CatalogHistory {
      */
     public long apply(UUID origin, List<OutboxEntry> batch) throws RemoteException {
         ApplyRequest.Builder request =
-                ApplyRequest.newBuilder().setContext(contexts.get()).setOrigin(Wire.bytes(origin));
+                ApplyRequest.newBuilder()
+                        .setContext(contexts.get())
+                        .setOrigin(WireCodec.bytes(origin));
         batch.forEach(entry -> request.addEntries(CatalogCodec.entry(entry)));
         return call(() -> stub().apply(request.build())).getAppliedSeq();
     }
@@ -207,7 +209,9 @@ public final class CatalogClient implements CatalogHistory {
     public int copy(UUID origin, List<CatalogPiece> pieces, OptionalLong upTo)
             throws RemoteException {
         CopyRequest.Builder request =
-                CopyRequest.newBuilder().setContext(contexts.get()).setOrigin(Wire.bytes(origin));
+                CopyRequest.newBuilder()
+                        .setContext(contexts.get())
+                        .setOrigin(WireCodec.bytes(origin));
         for (CatalogPiece piece : pieces) {
             request.addRows(CatalogCodec.row(piece.row()));
             piece.forgotten().ifPresent(t -> request.addForgotten(CatalogCodec.tombstone(t)));
@@ -221,8 +225,8 @@ public final class CatalogClient implements CatalogHistory {
             throws RemoteException {
         SweepRequest.Builder request =
                 SweepRequest.newBuilder().setContext(contexts.get()).setOutboxUpToSeq(outboxUpTo);
-        pieces.forEach(piece -> request.addPieces(Wire.bytes(piece)));
-        after.ifPresent(piece -> request.setAfter(Wire.bytes(piece)));
+        pieces.forEach(piece -> request.addPieces(WireCodec.bytes(piece)));
+        after.ifPresent(piece -> request.setAfter(WireCodec.bytes(piece)));
         SweepReply reply = call(() -> stub().sweep(request.build()));
         return read(() ->
                 reply.getForgottenList().stream()
@@ -263,12 +267,12 @@ public final class CatalogClient implements CatalogHistory {
     }
 
     private static CatalogStatus status(StatusReply reply) {
-        Map<UUID, CatalogStatus.Applied> applied = new HashMap<>();
+        Map<UUID, CatalogStatus.Cursor> applied = new HashMap<>();
         reply.getAppliedList()
                 .forEach(cursor ->
                         applied.put(
                                 CatalogCodec.uuid(cursor.getOrigin(), "origin database id"),
-                                new CatalogStatus.Applied(
+                                new CatalogStatus.Cursor(
                                         cursor.getSeq(), Epoch.decode(cursor.getEpoch()))));
         return new CatalogStatus(
                 CatalogCodec.uuid(reply.getDatabase(), "database id"),
@@ -281,7 +285,7 @@ public final class CatalogClient implements CatalogHistory {
                 applied,
                 reply.getAsideList().stream()
                         .map(a ->
-                                new CatalogStatus.Aside(
+                                new CatalogStatus.DeferredChange(
                                         CatalogCodec.uuid(a.getOrigin(), "origin database id"),
                                         a.getSeq(),
                                         CatalogCodec.uuid(a.getPiece(), "piece id"),
@@ -298,7 +302,7 @@ public final class CatalogClient implements CatalogHistory {
         try {
             return call.get();
         } catch (RuntimeException e) {
-            throw Errors.of(e);
+            throw RpcErrors.of(e);
         }
     }
 

@@ -203,12 +203,13 @@ final class CatalogCodec {
                 ChunkId.of(row.pieceHeaderId()));
     }
 
-    static Collection<OptionalField> optional(CatalogRow row) {
+    static Collection<OptionalFieldEntity> optional(CatalogRow row) {
         String piece = row.piece().toString();
         return row.record().optional().entrySet().stream()
                 .map(field ->
-                        new OptionalField(
-                                new OptionalField.Key(piece, field.getKey()), field.getValue()))
+                        new OptionalFieldEntity(
+                                new OptionalFieldEntity.Key(piece, field.getKey()),
+                                field.getValue()))
                 .toList();
     }
 

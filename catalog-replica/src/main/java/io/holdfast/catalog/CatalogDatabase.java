@@ -42,7 +42,7 @@ import java.util.stream.Stream;
  * highest epoch obeyed; a lower one is refused and a higher one raises it, in the same transaction.
  *
  * <p><b>Acknowledged means fsynced.</b> A method that writes returns after the commit is on disk.
- * Both databases do that themselves; {@link Durability} checks when opening that they are set to. What
+ * Both databases do that themselves; {@link DurabilityCheck} checks when opening that they are set to. What
  * is not known to be durable is not given out by {@link #readOutbox}: the other site must never know
  * a change that this one can still lose, because its sequence number would be used again.
  *
@@ -57,7 +57,7 @@ public final class CatalogDatabase implements AutoCloseable {
     private static final long NO_EPOCH = -1;
 
     private final ApplicationContext context;
-    private final Seams seams;
+    private final TestHooks seams;
     private final DatabaseLock lock;
     private final String product;
     private final boolean mariaDb;
@@ -74,8 +74,8 @@ public final class CatalogDatabase implements AutoCloseable {
      * @param settings further settings of an embedded database, each {@code &name=value}
      * @param step told the name of each step of a write, on the writer's thread
      */
-    record Seams(String settings, Consumer<String> step) {
-        static final Seams NONE = new Seams("", step -> {});
+    record TestHooks(String settings, Consumer<String> step) {
+        static final TestHooks NONE = new TestHooks("", step -> {});
     }
 
     private CatalogDatabase(
@@ -83,7 +83,7 @@ public final class CatalogDatabase implements AutoCloseable {
             ApplicationContext context,
             DatabaseLock lock,
             String product,
-            Seams seams) {
+            TestHooks seams) {
         this.context = context;
         this.seams = seams;
         this.lock = lock;
@@ -92,19 +92,19 @@ public final class CatalogDatabase implements AutoCloseable {
         this.transactions = CatalogContext.transactions(context);
         this.tables = CatalogTables.of(context);
         this.counts = new PieceCounts(client -> read(() -> tables.history().pieces(client)));
-        FenceEntity row =
+        EpochFenceEntity row =
                 transactions.executeWrite(status -> {
                     if (tables.fence().lock() == 0) {
                         tables.fence()
                                 .save(
-                                        new FenceEntity(
-                                                FenceEntity.ID,
+                                        new EpochFenceEntity(
+                                                EpochFenceEntity.ID,
                                                 UUID.randomUUID().toString(),
                                                 NO_EPOCH,
                                                 0,
                                                 1));
                     }
-                    return tables.fence().findById(FenceEntity.ID).orElseThrow();
+                    return tables.fence().findById(EpochFenceEntity.ID).orElseThrow();
                 });
         this.database = UUID.fromString(row.databaseId());
         this.durableSeq.set(row.lastSeq());
@@ -117,16 +117,16 @@ public final class CatalogDatabase implements AutoCloseable {
      *     made by a later version
      */
     public static CatalogDatabase open(CatalogDatabaseConfig config) throws IOException {
-        return open(config, Seams.NONE);
+        return open(config, TestHooks.NONE);
     }
 
     /** The same, with what a test of bad days puts in between. */
-    static CatalogDatabase open(CatalogDatabaseConfig config, Seams seams) throws IOException {
+    static CatalogDatabase open(CatalogDatabaseConfig config, TestHooks seams) throws IOException {
         DatabaseLock lock = DatabaseLock.take(config);
         ApplicationContext context = null;
         try {
             context = CatalogContext.start(config, seams.settings());
-            String product = Durability.check(config, CatalogContext.dataSource(context));
+            String product = DurabilityCheck.check(config, CatalogContext.dataSource(context));
             return new CatalogDatabase(config, context, lock, product, seams);
         } catch (RuntimeException | IOException e) {
             if (context != null) {
@@ -187,14 +187,14 @@ public final class CatalogDatabase implements AutoCloseable {
      * @throws CatalogException.Refused a gap or a disordered batch; nothing applied
      * @throws CatalogException.Parked a piece is not durable here; what precedes it is applied
      */
-    public long apply(Epoch epoch, UUID origin, List<OutboxEntry> batch, PieceGate gate)
+    public long apply(Epoch epoch, UUID origin, List<OutboxEntry> batch, PiecePresenceCheck gate)
             throws CatalogException {
         if (origin.equals(database)) {
             throw new CatalogException.Refused(
                     "Catalog database " + database + " was sent its own outbox",
                     "Check the addresses in the Replication rows");
         }
-        GatedBatch gated = gated(origin, batch, gate);
+        AdmittedBatch gated = gated(origin, batch, gate);
         long cursor = write(epoch, tx -> tx.apply(origin, gated));
         if (gated.waiting() != null) {
             throw new CatalogException.Parked(
@@ -231,7 +231,7 @@ public final class CatalogDatabase implements AutoCloseable {
     }
 
     /** Whether a piece may have a row here: its PIECE frame is durable at this site. */
-    boolean isDurable(CatalogRow row, PieceGate gate) throws CatalogException {
+    boolean isDurable(CatalogRow row, PiecePresenceCheck gate) throws CatalogException {
         try {
             return gate.isDurable(row.header());
         } catch (IOException e) {
@@ -252,7 +252,11 @@ public final class CatalogDatabase implements AutoCloseable {
      *     move, and the whole is to be repeated later
      */
     public int copy(
-            Epoch epoch, UUID origin, List<CatalogPiece> pieces, OptionalLong upTo, PieceGate gate)
+            Epoch epoch,
+            UUID origin,
+            List<CatalogPiece> pieces,
+            OptionalLong upTo,
+            PiecePresenceCheck gate)
             throws CatalogException {
         Set<String> known = known(pieces.stream().map(p -> p.row().piece()).toList());
         List<CatalogPiece> taken = new ArrayList<>();
@@ -270,7 +274,7 @@ public final class CatalogDatabase implements AutoCloseable {
                     tx.copy(origin, taken);
                     if (waiting == 0 && upTo.isPresent()) {
                         tx.move(
-                                new AppliedEntity(
+                                new ReplicationCursorEntity(
                                         origin.toString(), upTo.getAsLong(), epoch.encoded()));
                     }
                     return waiting;
@@ -420,18 +424,18 @@ public final class CatalogDatabase implements AutoCloseable {
     public CatalogStatus status() throws CatalogException {
         long pieces = counts.of(List.of()).stream().mapToLong(ClientPieces::getPieces).sum();
         return read(() -> {
-            Map<UUID, CatalogStatus.Applied> cursors = new HashMap<>();
-            for (AppliedEntity row : tables.applied().findAll()) {
+            Map<UUID, CatalogStatus.Cursor> cursors = new HashMap<>();
+            for (ReplicationCursorEntity row : tables.applied().findAll()) {
                 cursors.put(
                         UUID.fromString(row.originDatabase()),
-                        new CatalogStatus.Applied(row.seq(), Epoch.decode(row.epoch())));
+                        new CatalogStatus.Cursor(row.seq(), Epoch.decode(row.epoch())));
             }
             long last = durableSeq.get();
             return new CatalogStatus(
                     database,
                     tables.outbox().firstSeq().orElse(last + 1),
                     last,
-                    obeyed(tables.fence().findById(FenceEntity.ID).orElseThrow()),
+                    obeyed(tables.fence().findById(EpochFenceEntity.ID).orElseThrow()),
                     pieces,
                     cursors,
                     tables.firstAside(),
@@ -571,7 +575,7 @@ public final class CatalogDatabase implements AutoCloseable {
     }
 
     private void tellIfBroken(RuntimeException thrown) {
-        String why = Durability.whyBroken(thrown);
+        String why = DurabilityCheck.whyBroken(thrown);
         if (why != null) {
             broken.accept(why);
         }
@@ -585,23 +589,23 @@ public final class CatalogDatabase implements AutoCloseable {
         return limit;
     }
 
-    private static Optional<Epoch> obeyed(FenceEntity row) {
+    private static Optional<Epoch> obeyed(EpochFenceEntity row) {
         return row.epoch() == NO_EPOCH ? Optional.empty() : Optional.of(Epoch.decode(row.epoch()));
     }
 
     /** Asks the gate before the transaction: it may be slow, and the lock is everybody's. */
-    private GatedBatch gated(UUID origin, List<OutboxEntry> batch, PieceGate gate)
+    private AdmittedBatch gated(UUID origin, List<OutboxEntry> batch, PiecePresenceCheck gate)
             throws CatalogException {
         long cursor = read(() -> tables.cursor(origin));
         List<OutboxEntry> fresh =
-                switch (OutboxApply.plan(cursor, batch)) {
-                    case OutboxApply.Refuse(String message) ->
+                switch (OutboxApplyPlanner.plan(cursor, batch)) {
+                    case OutboxApplyPlanner.Refuse(String message) ->
                             throw CatalogWrite.refused(origin, message);
-                    case OutboxApply.Apply(List<OutboxEntry> entries, long moved) -> entries;
+                    case OutboxApplyPlanner.Apply(List<OutboxEntry> entries, long moved) -> entries;
                 };
         Set<String> known = known(batch.stream().map(e -> e.change().piece()).toList());
         Set<Long> before = read(() -> tables.aside(origin));
-        return GatedBatch.of(batch, cursor, fresh, known, before, gate);
+        return AdmittedBatch.of(batch, cursor, fresh, known, before, gate);
     }
 
     /** Pieces that have a row or a tombstone here. */

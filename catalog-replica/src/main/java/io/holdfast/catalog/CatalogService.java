@@ -1,5 +1,6 @@
 package io.holdfast.catalog;
 
+import io.grpc.Status;
 import io.grpc.StatusRuntimeException;
 import io.grpc.stub.StreamObserver;
 import io.holdfast.agent.proto.v1.ErrorDetail;
@@ -32,14 +33,14 @@ import io.holdfast.catalog.proto.v1.StatusReply;
 import io.holdfast.catalog.proto.v1.StatusRequest;
 import io.holdfast.catalog.proto.v1.SweepReply;
 import io.holdfast.catalog.proto.v1.SweepRequest;
-import io.holdfast.common.Alarms;
+import io.holdfast.common.SecurityAlarms;
 import io.holdfast.standard.Epoch;
 import io.holdfast.standard.FormatException;
-import io.holdfast.transport.auth.ContextCheck;
+import io.holdfast.transport.auth.RequestContextCheck;
 import io.holdfast.transport.epoch.EpochGuard;
 import io.holdfast.transport.tls.PeerIdentity;
-import io.holdfast.transport.wire.Errors;
-import io.holdfast.transport.wire.Wire;
+import io.holdfast.transport.wire.RpcErrors;
+import io.holdfast.transport.wire.WireCodec;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
@@ -64,8 +65,8 @@ public final class CatalogService extends CatalogGrpc.CatalogImplBase {
     private static final int REPLY_BYTES = 4 << 20;
 
     private final CatalogDatabase database;
-    private final ContextCheck check;
-    private final PieceGate gate;
+    private final RequestContextCheck check;
+    private final PiecePresenceCheck gate;
 
     /**
      * A service for one cluster.
@@ -77,10 +78,10 @@ public final class CatalogService extends CatalogGrpc.CatalogImplBase {
             CatalogDatabase database,
             UUID cluster,
             EpochGuard guard,
-            PieceGate gate,
-            Alarms alarms) {
+            PiecePresenceCheck gate,
+            SecurityAlarms alarms) {
         this.database = database;
-        this.check = new ContextCheck(cluster, guard, alarms);
+        this.check = new RequestContextCheck(cluster, guard, alarms);
         this.gate = gate;
     }
 
@@ -101,7 +102,7 @@ public final class CatalogService extends CatalogGrpc.CatalogImplBase {
                 reply,
                 () -> {
                     admit(READER, "Catalog.Get", request.getContext());
-                    UUID id = Wire.uuid(request.getPiece(), "piece id");
+                    UUID id = WireCodec.uuid(request.getPiece(), "piece id");
                     CatalogPiece piece =
                             database.get(id)
                                     .orElseThrow(() ->
@@ -140,7 +141,7 @@ public final class CatalogService extends CatalogGrpc.CatalogImplBase {
                 reply,
                 () -> {
                     Epoch epoch = admit(NODE, "Catalog.Forget", request.getContext());
-                    UUID piece = Wire.uuid(request.getPiece(), "piece id");
+                    UUID piece = WireCodec.uuid(request.getPiece(), "piece id");
                     return ForgetReply.newBuilder()
                             .setSeq(database.forget(epoch, piece, request.getReason()))
                             .build();
@@ -155,7 +156,7 @@ public final class CatalogService extends CatalogGrpc.CatalogImplBase {
                     admit(NODE, "Catalog.ReadOutbox", request.getContext());
                     ReadOutboxReply.Builder message =
                             ReadOutboxReply.newBuilder()
-                                    .setDatabase(Wire.bytes(database.incarnation()))
+                                    .setDatabase(WireCodec.bytes(database.incarnation()))
                                     .setLastSeq(database.lastSeq());
                     int bytes = 0;
                     for (OutboxEntry entry :
@@ -177,7 +178,7 @@ public final class CatalogService extends CatalogGrpc.CatalogImplBase {
                 reply,
                 () -> {
                     Epoch epoch = admit(NODE, "Catalog.Apply", request.getContext());
-                    UUID origin = Wire.uuid(request.getOrigin(), "origin database id");
+                    UUID origin = WireCodec.uuid(request.getOrigin(), "origin database id");
                     checkBatch(request.getEntriesCount());
                     List<OutboxEntry> batch = new ArrayList<>(request.getEntriesCount());
                     request.getEntriesList()
@@ -213,7 +214,7 @@ public final class CatalogService extends CatalogGrpc.CatalogImplBase {
                 reply,
                 () -> {
                     Epoch epoch = admit(NODE, "Catalog.Copy", request.getContext());
-                    UUID origin = Wire.uuid(request.getOrigin(), "origin database id");
+                    UUID origin = WireCodec.uuid(request.getOrigin(), "origin database id");
                     checkBatch(request.getRowsCount());
                     List<CatalogPiece> pieces =
                             CatalogCodec.pieces(request.getRowsList(), request.getForgottenList());
@@ -236,14 +237,14 @@ public final class CatalogService extends CatalogGrpc.CatalogImplBase {
                     checkBatch(request.getPiecesCount());
                     List<UUID> pieces = new ArrayList<>(request.getPiecesCount());
                     request.getPiecesList()
-                            .forEach(piece -> pieces.add(Wire.uuid(piece, "piece id")));
+                            .forEach(piece -> pieces.add(WireCodec.uuid(piece, "piece id")));
                     Optional<UUID> after =
                             request.getAfter().isEmpty()
                                     ? Optional.empty()
-                                    : Optional.of(Wire.uuid(request.getAfter(), "piece id"));
+                                    : Optional.of(WireCodec.uuid(request.getAfter(), "piece id"));
                     SweepReply.Builder message = SweepReply.newBuilder();
                     database.sweep(epoch, pieces, request.getOutboxUpToSeq(), after)
-                            .forEach(piece -> message.addForgotten(Wire.bytes(piece)));
+                            .forEach(piece -> message.addForgotten(WireCodec.bytes(piece)));
                     return message.build();
                 });
     }
@@ -283,7 +284,7 @@ public final class CatalogService extends CatalogGrpc.CatalogImplBase {
                     CatalogStatus status = database.status();
                     StatusReply.Builder message =
                             StatusReply.newBuilder()
-                                    .setDatabase(Wire.bytes(status.database()))
+                                    .setDatabase(WireCodec.bytes(status.database()))
                                     .setFirstSeq(status.firstSeq())
                                     .setLastSeq(status.lastSeq())
                                     .setPieces(status.pieces())
@@ -293,16 +294,16 @@ public final class CatalogService extends CatalogGrpc.CatalogImplBase {
                             .forEach((origin, cursor) ->
                                     message.addApplied(
                                             Applied.newBuilder()
-                                                    .setOrigin(Wire.bytes(origin))
+                                                    .setOrigin(WireCodec.bytes(origin))
                                                     .setSeq(cursor.seq())
                                                     .setEpoch(cursor.epoch().encoded())));
                     status.aside()
                             .forEach(a ->
                                     message.addAside(
                                             Aside.newBuilder()
-                                                    .setOrigin(Wire.bytes(a.origin()))
+                                                    .setOrigin(WireCodec.bytes(a.origin()))
                                                     .setSeq(a.seq())
-                                                    .setPiece(Wire.bytes(a.piece()))
+                                                    .setPiece(WireCodec.bytes(a.piece()))
                                                     .setReason(a.reason())));
                     return message.build();
                 });
@@ -311,7 +312,7 @@ public final class CatalogService extends CatalogGrpc.CatalogImplBase {
     private static CatalogFilter filter(ListRequest request) {
         return new CatalogFilter(
                 request.hasClient()
-                        ? Optional.of(Wire.uuid(request.getClient(), "client id"))
+                        ? Optional.of(WireCodec.uuid(request.getClient(), "client id"))
                         : Optional.empty(),
                 request.hasDataPiece() ? Optional.of(request.getDataPiece()) : Optional.empty(),
                 request.hasFromMicros()
@@ -373,13 +374,13 @@ public final class CatalogService extends CatalogGrpc.CatalogImplBase {
             reply.onError(status(e));
             return;
         } catch (FormatException e) {
-            reply.onError(Errors.refused(String.valueOf(e.getMessage()), "Correct the request"));
+            reply.onError(RpcErrors.refused(String.valueOf(e.getMessage()), "Correct the request"));
             return;
         } catch (RuntimeException e) {
             if (!(e instanceof StatusRuntimeException)) {
                 LOG.warn("Catalog database {} failed", database.incarnation(), e);
             }
-            reply.onError(Errors.fromHandler(e));
+            reply.onError(RpcErrors.fromHandler(e));
             return;
         }
         reply.onNext(message);
@@ -391,21 +392,21 @@ public final class CatalogService extends CatalogGrpc.CatalogImplBase {
         String next = thrown.next();
         return switch (thrown) {
             case CatalogException.StaleEpoch e ->
-                    Errors.status(ErrorDetail.Code.STALE_EPOCH, message, next, e.maxEpoch());
-            case CatalogException.Refused e -> Errors.refused(message, next);
+                    RpcErrors.status(ErrorDetail.Code.STALE_EPOCH, message, next, e.maxEpoch());
+            case CatalogException.Refused e -> RpcErrors.refused(message, next);
             case CatalogException.NotFound e ->
-                    Errors.status(ErrorDetail.Code.NOT_FOUND, message, next, null);
+                    RpcErrors.status(ErrorDetail.Code.NOT_FOUND, message, next, null);
             case CatalogException.Corrupt e ->
-                    Errors.status(ErrorDetail.Code.CORRUPT, message, next, null);
+                    RpcErrors.status(ErrorDetail.Code.CORRUPT, message, next, null);
             case CatalogException.Parked e ->
-                    Errors.status(ErrorDetail.Code.UNAVAILABLE, message, next, null);
+                    RpcErrors.status(ErrorDetail.Code.UNAVAILABLE, message, next, null);
             case CatalogException.Unavailable e -> {
                 LOG.warn("{}", message, e);
-                yield Errors.status(ErrorDetail.Code.UNAVAILABLE, message, next, null);
+                yield RpcErrors.status(ErrorDetail.Code.UNAVAILABLE, message, next, null);
             }
             case CatalogException.Unknown e -> {
                 LOG.warn("{}", message, e);
-                yield io.grpc.Status.UNKNOWN.withDescription(message).asRuntimeException();
+                yield Status.UNKNOWN.withDescription(message).asRuntimeException();
             }
         };
     }

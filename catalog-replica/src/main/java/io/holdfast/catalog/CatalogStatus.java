@@ -25,8 +25,8 @@ public record CatalogStatus(
         long lastSeq,
         Optional<Epoch> maxEpoch,
         long pieces,
-        Map<UUID, Applied> applied,
-        List<Aside> aside,
+        Map<UUID, Cursor> applied,
+        List<DeferredChange> aside,
         String product) {
     /** Of one database, so many entries that are set aside are told. */
     public static final int MOST_ASIDE = 100;
@@ -39,7 +39,7 @@ public record CatalogStatus(
 
     /** How far an origin has been applied; 0 when nothing was. */
     public long appliedSeq(UUID origin) {
-        Applied found = applied.get(origin);
+        Cursor found = applied.get(origin);
         return found == null ? 0 : found.seq();
     }
 
@@ -57,10 +57,10 @@ public record CatalogStatus(
      * @param piece that it is about
      * @param reason why
      */
-    public record Aside(UUID origin, long seq, UUID piece, String reason) {
+    public record DeferredChange(UUID origin, long seq, UUID piece, String reason) {
         /** Whether all that the row lacks is its piece at that site. */
         public boolean awaitsPiece() {
-            return reason.endsWith(GatedBatch.NOT_DURABLE);
+            return reason.endsWith(AdmittedBatch.NOT_DURABLE);
         }
     }
 
@@ -70,5 +70,5 @@ public record CatalogStatus(
      * @param seq all entries up to this one are applied
      * @param epoch of that entry
      */
-    public record Applied(long seq, Epoch epoch) {}
+    public record Cursor(long seq, Epoch epoch) {}
 }

@@ -21,9 +21,9 @@ record CatalogTables(
         OptionalFieldRepository fields,
         TombstoneRepository tombstones,
         OutboxRepository outbox,
-        AppliedRepository applied,
-        AsideRepository asides,
-        FenceRepository fence,
+        ReplicationCursorRepository applied,
+        DeferredChangeRepository asides,
+        EpochFenceRepository fence,
         HistoryTables history) {
     static CatalogTables of(ApplicationContext context) {
         return new CatalogTables(
@@ -31,19 +31,19 @@ record CatalogTables(
                 context.getBean(OptionalFieldRepository.class),
                 context.getBean(TombstoneRepository.class),
                 context.getBean(OutboxRepository.class),
-                context.getBean(AppliedRepository.class),
-                context.getBean(AsideRepository.class),
-                context.getBean(FenceRepository.class),
+                context.getBean(ReplicationCursorRepository.class),
+                context.getBean(DeferredChangeRepository.class),
+                context.getBean(EpochFenceRepository.class),
                 new HistoryTables(context.getBean(JdbcOperations.class)));
     }
 
     /** The last entry of another database's outbox that is applied or set aside here; 0 for none. */
     long cursor(UUID origin) {
-        return applied.findById(origin.toString()).map(AppliedEntity::seq).orElse(0L);
+        return applied.findById(origin.toString()).map(ReplicationCursorEntity::seq).orElse(0L);
     }
 
     /** What a status tells of the entries that are set aside. */
-    List<CatalogStatus.Aside> firstAside() {
+    List<CatalogStatus.DeferredChange> firstAside() {
         Map<String, Integer> told = new HashMap<>();
         return asides.findAll().stream()
                 .sorted((a, b) -> Long.compareUnsigned(a.key().seq(), b.key().seq()))
@@ -51,7 +51,7 @@ record CatalogTables(
                         told.merge(row.key().originDatabase(), 1, Integer::sum)
                                 <= CatalogStatus.MOST_ASIDE)
                 .map(row ->
-                        new CatalogStatus.Aside(
+                        new CatalogStatus.DeferredChange(
                                 UUID.fromString(row.key().originDatabase()),
                                 row.key().seq(),
                                 UUID.fromString(row.pieceId()),
@@ -62,7 +62,7 @@ record CatalogTables(
     /** The entries of another database's outbox that are set aside here. */
     Set<Long> aside(UUID origin) {
         Set<Long> found = new HashSet<>();
-        for (AsideEntity row : asides.findAll()) {
+        for (DeferredChangeEntity row : asides.findAll()) {
             if (row.key().originDatabase().equals(origin.toString())) {
                 found.add(row.key().seq());
             }
@@ -78,7 +78,7 @@ record CatalogTables(
         Map<String, Map<String, String>> optional = new LinkedHashMap<>();
         rows.forEach(row -> optional.put(row.pieceId(), new TreeMap<>()));
         Collection<String> ids = optional.keySet();
-        for (OptionalField field : fields.ofPieces(ids)) {
+        for (OptionalFieldEntity field : fields.ofPieces(ids)) {
             Map<String, String> of = optional.get(field.key().pieceId());
             if (of != null) {
                 of.put(field.key().fieldName(), field.fieldValue());

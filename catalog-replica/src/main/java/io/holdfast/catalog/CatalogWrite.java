@@ -32,7 +32,7 @@ final class CatalogWrite {
         if (tables.fence().lock() != 1) {
             throw new IllegalStateException("Table fence has lost its row");
         }
-        FenceEntity row = tables.fence().findById(FenceEntity.ID).orElseThrow();
+        EpochFenceEntity row = tables.fence().findById(EpochFenceEntity.ID).orElseThrow();
         if (given.encoded() < row.epoch()) {
             throw new CatalogException.StaleEpoch(database, given, Epoch.decode(row.epoch()));
         }
@@ -113,16 +113,16 @@ final class CatalogWrite {
         return append(new CatalogChange.Forgotten(tombstone));
     }
 
-    long apply(UUID origin, GatedBatch gated) throws CatalogException {
+    long apply(UUID origin, AdmittedBatch gated) throws CatalogException {
         long cursor = tables.cursor(origin);
         for (OutboxEntry entry : gated.again()) {
             if (change(entry) == null) {
                 tables.asides().deleteOf(origin.toString(), entry.seq());
             }
         }
-        switch (OutboxApply.plan(cursor, gated.entries())) {
-            case OutboxApply.Refuse(String message) -> throw refused(origin, message);
-            case OutboxApply.Apply(List<OutboxEntry> entries, long moved) -> {
+        switch (OutboxApplyPlanner.plan(cursor, gated.entries())) {
+            case OutboxApplyPlanner.Refuse(String message) -> throw refused(origin, message);
+            case OutboxApplyPlanner.Apply(List<OutboxEntry> entries, long moved) -> {
                 for (OutboxEntry entry : entries) {
                     String why = gated.aside().get(entry.seq());
                     if (why == null) {
@@ -134,7 +134,7 @@ final class CatalogWrite {
                 }
                 if (!entries.isEmpty()) {
                     move(
-                            new AppliedEntity(
+                            new ReplicationCursorEntity(
                                     origin.toString(), moved, entries.getLast().epoch().encoded()));
                 }
                 return moved;
@@ -174,8 +174,8 @@ final class CatalogWrite {
     private void setAside(UUID origin, long seq, UUID piece, String why) {
         tables.asides()
                 .save(
-                        new AsideEntity(
-                                new AsideEntity.Key(origin.toString(), seq),
+                        new DeferredChangeEntity(
+                                new DeferredChangeEntity.Key(origin.toString(), seq),
                                 piece.toString(),
                                 why.substring(0, Math.min(why.length(), CatalogLimits.REASON))));
     }
@@ -214,7 +214,7 @@ final class CatalogWrite {
         return false;
     }
 
-    void move(AppliedEntity cursor) {
+    void move(ReplicationCursorEntity cursor) {
         if (tables.applied().existsById(cursor.originDatabase())) {
             tables.applied().update(cursor);
         } else {

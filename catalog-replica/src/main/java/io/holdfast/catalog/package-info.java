@@ -6,7 +6,7 @@
  * io.holdfast.catalog.CatalogService} serves it by gRPC (catalog.proto), {@link
  * io.holdfast.catalog.CatalogClient} is the other end. Every change is written together with an
  * outbox entry in one transaction; the other site's catalog applies those entries exactly once, in
- * order ({@link io.holdfast.catalog.OutboxApply} decides). The tables are a published contract:
+ * order ({@link io.holdfast.catalog.OutboxApplyPlanner} decides). The tables are a published contract:
  * SCHEMA.md. This is the one home of Micronaut Data, Flyway, SQLite and MariaDB.
  */
 @NullMarked

@@ -1,15 +1,15 @@
 package io.holdfast.catalog;
 
-import static io.holdfast.catalog.Rows.CLIENT;
-import static io.holdfast.catalog.Rows.FIRST;
-import static io.holdfast.catalog.Rows.ORIGIN;
-import static io.holdfast.catalog.Rows.OTHER_CLIENT;
-import static io.holdfast.catalog.Rows.SECOND;
-import static io.holdfast.catalog.Rows.entries;
-import static io.holdfast.catalog.Rows.header;
-import static io.holdfast.catalog.Rows.ids;
-import static io.holdfast.catalog.Rows.piece;
-import static io.holdfast.catalog.Rows.row;
+import static io.holdfast.catalog.SampleRows.CLIENT;
+import static io.holdfast.catalog.SampleRows.FIRST;
+import static io.holdfast.catalog.SampleRows.ORIGIN;
+import static io.holdfast.catalog.SampleRows.OTHER_CLIENT;
+import static io.holdfast.catalog.SampleRows.SECOND;
+import static io.holdfast.catalog.SampleRows.entries;
+import static io.holdfast.catalog.SampleRows.header;
+import static io.holdfast.catalog.SampleRows.ids;
+import static io.holdfast.catalog.SampleRows.piece;
+import static io.holdfast.catalog.SampleRows.row;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
@@ -19,6 +19,7 @@ import io.holdfast.catalog.proto.v1.HistoryRun;
 import io.holdfast.catalog.proto.v1.HistorySum;
 import io.holdfast.catalog.proto.v1.ReadHistoryRequest;
 import io.holdfast.catalog.proto.v1.StoreFill;
+import io.holdfast.standard.Site;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.Collections;
@@ -97,7 +98,7 @@ abstract class CatalogContractTest {
     @Test
     void samePieceWithAnotherContentIsRefusedAndChangesNothing() throws Exception {
         catalog.record(FIRST, row(1));
-        CatalogRow forged = Rows.withOwner(row(1), "eve");
+        CatalogRow forged = SampleRows.withOwner(row(1), "eve");
         assertThatThrownBy(() -> catalog.record(FIRST, forged))
                 .isInstanceOf(CatalogException.Corrupt.class)
                 .hasMessageContaining(piece(1).toString())
@@ -123,7 +124,7 @@ abstract class CatalogContractTest {
             assertThat(copy.get(piece(2000))).isEmpty();
             assertThat(copy.status().pieces()).isEqualTo(1202);
             assertThat(copy.lastSeq()).isZero();
-            copy.record(new io.holdfast.standard.Epoch(9, io.holdfast.standard.Site.DR), row(3000));
+            copy.record(new io.holdfast.standard.Epoch(9, Site.DR), row(3000));
         }
         assertThat(catalog.get(piece(3000))).isEmpty();
         assertThat(catalog.status().maxEpoch()).isEqualTo(before.maxEpoch());
@@ -169,7 +170,9 @@ abstract class CatalogContractTest {
         assertThat(
                         list(
                                 CatalogFilter.all()
-                                        .between(Rows.START + 2_000_000, Rows.START + 5_000_000)))
+                                        .between(
+                                                SampleRows.START + 2_000_000,
+                                                SampleRows.START + 5_000_000)))
                 .containsExactly(pieces(4, 3, 2));
     }
 
@@ -206,7 +209,7 @@ abstract class CatalogContractTest {
                                     r.type(),
                                     r.owner(),
                                     r.location(),
-                                    Rows.START,
+                                    SampleRows.START,
                                     r.expiryMicros(),
                                     r.sizeBytes(),
                                     r.originCatalog(),
@@ -255,7 +258,7 @@ abstract class CatalogContractTest {
                         1,
                         FIRST,
                         new CatalogChange.Forgotten(new Tombstone(piece(1), "expired", FIRST)));
-        catalog.apply(FIRST, ORIGIN, List.of(forgotten), PieceGate.OPEN);
+        catalog.apply(FIRST, ORIGIN, List.of(forgotten), PiecePresenceCheck.OPEN);
         catalog.apply(FIRST, new UUID(9, 2), entries(1, 1), header -> false);
         assertThat(list(CatalogFilter.all())).isEmpty();
         assertThat(catalog.get(piece(1)).orElseThrow().forgotten()).isPresent();
@@ -331,7 +334,7 @@ abstract class CatalogContractTest {
                         () -> catalog.record(FIRST, row(2)),
                         () -> catalog.record(FIRST, row(1)),
                         () -> catalog.forget(FIRST, piece(1), "expired"),
-                        () -> catalog.apply(FIRST, ORIGIN, entries(1, 1), PieceGate.OPEN),
+                        () -> catalog.apply(FIRST, ORIGIN, entries(1, 1), PiecePresenceCheck.OPEN),
                         () -> catalog.rebuildFrom(FIRST, Stream.of(row(3))));
         for (ThrowingWrite write : writes) {
             assertThatThrownBy(write::run)
@@ -348,7 +351,8 @@ abstract class CatalogContractTest {
     void epochAndIncarnationAndSequenceSurviveReopening() throws Exception {
         UUID incarnation = catalog.incarnation();
         catalog.record(SECOND, row(1));
-        catalog.apply(SECOND, ORIGIN, entries(5, 5).stream().map(Rows::first).toList(), h -> true);
+        catalog.apply(
+                SECOND, ORIGIN, entries(5, 5).stream().map(SampleRows::first).toList(), h -> true);
         CatalogDatabase again = reopened();
         assertThat(again.incarnation()).isEqualTo(incarnation);
         assertThat(again.lastSeq()).isEqualTo(1);
@@ -370,29 +374,33 @@ abstract class CatalogContractTest {
 
     @Test
     void appliedRowsAreListedAndDoNotEnterTheOutbox() throws Exception {
-        assertThat(catalog.apply(FIRST, ORIGIN, entries(1, 3), PieceGate.OPEN)).isEqualTo(3);
+        assertThat(catalog.apply(FIRST, ORIGIN, entries(1, 3), PiecePresenceCheck.OPEN))
+                .isEqualTo(3);
         assertThat(list(CatalogFilter.all())).containsExactly(pieces(3, 2, 1));
         assertThat(catalog.get(piece(2)).orElseThrow().row()).isEqualTo(row(2));
         assertThat(catalog.readOutbox(0, 10)).isEmpty();
         assertThat(catalog.status().applied())
-                .containsExactly(java.util.Map.entry(ORIGIN, new CatalogStatus.Applied(3, FIRST)));
+                .containsExactly(java.util.Map.entry(ORIGIN, new CatalogStatus.Cursor(3, FIRST)));
         assertThat(catalog.record(FIRST, row(2))).isZero();
         assertThat(catalog.lastSeq()).isZero();
     }
 
     @Test
     void repeatedAndOverlappingBatchesAreAppliedOnce() throws Exception {
-        catalog.apply(FIRST, ORIGIN, entries(1, 3), PieceGate.OPEN);
-        assertThat(catalog.apply(FIRST, ORIGIN, entries(1, 3), PieceGate.OPEN)).isEqualTo(3);
-        assertThat(catalog.apply(FIRST, ORIGIN, entries(2, 5), PieceGate.OPEN)).isEqualTo(5);
-        assertThat(catalog.apply(FIRST, ORIGIN, List.of(), PieceGate.OPEN)).isEqualTo(5);
+        catalog.apply(FIRST, ORIGIN, entries(1, 3), PiecePresenceCheck.OPEN);
+        assertThat(catalog.apply(FIRST, ORIGIN, entries(1, 3), PiecePresenceCheck.OPEN))
+                .isEqualTo(3);
+        assertThat(catalog.apply(FIRST, ORIGIN, entries(2, 5), PiecePresenceCheck.OPEN))
+                .isEqualTo(5);
+        assertThat(catalog.apply(FIRST, ORIGIN, List.of(), PiecePresenceCheck.OPEN)).isEqualTo(5);
         assertThat(list(CatalogFilter.all())).containsExactly(pieces(5, 4, 3, 2, 1));
     }
 
     @Test
     void gapIsRefusedAndAppliesNothing() throws Exception {
-        catalog.apply(FIRST, ORIGIN, entries(1, 1), PieceGate.OPEN);
-        assertThatThrownBy(() -> catalog.apply(FIRST, ORIGIN, entries(3, 4), PieceGate.OPEN))
+        catalog.apply(FIRST, ORIGIN, entries(1, 1), PiecePresenceCheck.OPEN);
+        assertThatThrownBy(
+                        () -> catalog.apply(FIRST, ORIGIN, entries(3, 4), PiecePresenceCheck.OPEN))
                 .isInstanceOf(CatalogException.Refused.class)
                 .hasMessageContaining("starts at 3, applied is 1");
         assertThat(catalog.status().appliedSeq(ORIGIN)).isEqualTo(1);
@@ -403,13 +411,14 @@ abstract class CatalogContractTest {
     void ownOutboxIsRefused() throws Exception {
         catalog.record(FIRST, row(1));
         List<OutboxEntry> own = catalog.readOutbox(0, 10);
-        assertThatThrownBy(() -> catalog.apply(FIRST, catalog.incarnation(), own, PieceGate.OPEN))
+        assertThatThrownBy(() ->
+                        catalog.apply(FIRST, catalog.incarnation(), own, PiecePresenceCheck.OPEN))
                 .isInstanceOf(CatalogException.Refused.class);
     }
 
     @Test
     void pieceIsParkedUntilItsBytesAreDurable() throws Exception {
-        PieceGate gate = id -> !id.equals(header(3)) && !id.equals(header(4));
+        PiecePresenceCheck gate = id -> !id.equals(header(3)) && !id.equals(header(4));
         assertThatThrownBy(() -> catalog.apply(FIRST, ORIGIN, entries(1, 4), gate))
                 .isInstanceOfSatisfying(
                         CatalogException.Parked.class,
@@ -420,13 +429,14 @@ abstract class CatalogContractTest {
                 .hasMessageContaining(piece(3).toString());
         assertThat(list(CatalogFilter.all())).containsExactly(pieces(2, 1));
         assertThat(catalog.status().appliedSeq(ORIGIN)).isEqualTo(2);
-        assertThat(catalog.apply(FIRST, ORIGIN, entries(1, 4), PieceGate.OPEN)).isEqualTo(4);
+        assertThat(catalog.apply(FIRST, ORIGIN, entries(1, 4), PiecePresenceCheck.OPEN))
+                .isEqualTo(4);
         assertThat(list(CatalogFilter.all())).containsExactly(pieces(4, 3, 2, 1));
     }
 
     @Test
     void gateThatCannotBeAskedParksToo() {
-        PieceGate broken =
+        PiecePresenceCheck broken =
                 id -> {
                     throw new IOException("disk gone");
                 };
@@ -437,8 +447,9 @@ abstract class CatalogContractTest {
 
     @Test
     void appliedContentThatDisagreesHoldsUpNoOther() throws Exception {
-        catalog.record(FIRST, Rows.withOwner(row(2), "eve"));
-        assertThat(catalog.apply(FIRST, ORIGIN, entries(1, 3), PieceGate.OPEN)).isEqualTo(3);
+        catalog.record(FIRST, SampleRows.withOwner(row(2), "eve"));
+        assertThat(catalog.apply(FIRST, ORIGIN, entries(1, 3), PiecePresenceCheck.OPEN))
+                .isEqualTo(3);
         assertThat(list(CatalogFilter.all())).containsExactly(pieces(3, 2, 1));
         assertThat(catalog.get(piece(2)).orElseThrow().row().record().owner()).isEqualTo("eve");
         assertThat(catalog.status().aside())
@@ -451,7 +462,7 @@ abstract class CatalogContractTest {
 
     @Test
     void aPieceThatWasPassedOverIsSetAsideAndTriedAgain() throws Exception {
-        PieceGate gate = id -> !id.equals(header(2));
+        PiecePresenceCheck gate = id -> !id.equals(header(2));
         assertThat(catalog.apply(FIRST, ORIGIN, entries(1, 4), gate)).isEqualTo(4);
         assertThat(list(CatalogFilter.all())).containsExactly(pieces(4, 3, 1));
         assertThat(catalog.status().aside())
@@ -464,7 +475,8 @@ abstract class CatalogContractTest {
         assertThat(catalog.apply(FIRST, ORIGIN, entries(2, 2), gate)).isEqualTo(4);
         assertThat(catalog.status().aside()).hasSize(1);
 
-        assertThat(catalog.apply(FIRST, ORIGIN, entries(2, 2), PieceGate.OPEN)).isEqualTo(4);
+        assertThat(catalog.apply(FIRST, ORIGIN, entries(2, 2), PiecePresenceCheck.OPEN))
+                .isEqualTo(4);
         assertThat(catalog.status().aside()).isEmpty();
         assertThat(list(CatalogFilter.all())).containsExactly(pieces(4, 3, 2, 1));
     }
@@ -507,7 +519,7 @@ abstract class CatalogContractTest {
     @ParameterizedTest
     @ValueSource(strings = {"locked", "written", "committed"})
     void processKilledWhileApplyingIsReplayedSafely(String step) throws Exception {
-        catalog.apply(FIRST, ORIGIN, entries(1, 2), PieceGate.OPEN);
+        catalog.apply(FIRST, ORIGIN, entries(1, 2), PiecePresenceCheck.OPEN);
         catalog.close();
         KilledWriter.run(config(0), step, 2, 5);
         catalog = CatalogDatabase.open(config(0));
@@ -519,7 +531,8 @@ abstract class CatalogContractTest {
         }
         // Rows and cursor agree, whatever the moment.
         assertThat(list(CatalogFilter.all())).hasSize((int) applied);
-        assertThat(catalog.apply(FIRST, ORIGIN, entries(1, 6), PieceGate.OPEN)).isEqualTo(6);
+        assertThat(catalog.apply(FIRST, ORIGIN, entries(1, 6), PiecePresenceCheck.OPEN))
+                .isEqualTo(6);
         assertThat(list(CatalogFilter.all())).containsExactly(pieces(6, 5, 4, 3, 2, 1));
         assertThat(catalog.record(FIRST, row(10))).isEqualTo(1);
     }
@@ -528,7 +541,7 @@ abstract class CatalogContractTest {
 
     @Test
     void catalogIsRebuiltFromPieceHeadersAndYieldsToTheRealRow() throws Exception {
-        CatalogRow bare = Rows.withOwner(row(1), "from the header");
+        CatalogRow bare = SampleRows.withOwner(row(1), "from the header");
         assertThat(catalog.rebuildFrom(SECOND, Stream.of(bare, row(2)))).isEqualTo(2);
         assertThat(catalog.rebuildFrom(SECOND, Stream.of(bare, row(2)))).isZero();
         assertThat(catalog.get(piece(1)).orElseThrow().row()).isEqualTo(bare);
@@ -553,7 +566,7 @@ abstract class CatalogContractTest {
 
     @Test
     void rebuildsManyInBatches() throws Exception {
-        assertThat(catalog.rebuildFrom(FIRST, IntStream.range(0, 1203).mapToObj(Rows::row)))
+        assertThat(catalog.rebuildFrom(FIRST, IntStream.range(0, 1203).mapToObj(SampleRows::row)))
                 .isEqualTo(1203);
         assertThat(catalog.lastSeq()).isEqualTo(1203);
         assertThat(catalog.status().pieces()).isEqualTo(1203);
@@ -579,11 +592,11 @@ abstract class CatalogContractTest {
         dr.record(SECOND, row(4));
         OptionalLong upTo = OptionalLong.of(source.lastSeq());
         UUID origin = dr.incarnation();
-        PieceGate twoOnly = header -> header.equals(row(2).header());
+        PiecePresenceCheck twoOnly = header -> header.equals(row(2).header());
         assertThat(catalog.copy(SECOND, origin, listed, upTo, twoOnly)).isEqualTo(2);
         assertThat(catalog.status().follows(source)).as("not all of it is here").isFalse();
-        assertThat(catalog.copy(SECOND, origin, listed, upTo, PieceGate.OPEN)).isZero();
-        assertThat(catalog.copy(SECOND, origin, listed, upTo, PieceGate.OPEN)).isZero();
+        assertThat(catalog.copy(SECOND, origin, listed, upTo, PiecePresenceCheck.OPEN)).isZero();
+        assertThat(catalog.copy(SECOND, origin, listed, upTo, PiecePresenceCheck.OPEN)).isZero();
         assertThat(catalog.status().follows(dr.status())).isTrue();
         ship(dr, catalog);
         assertThat(list(CatalogFilter.all())).containsExactly(pieces(4, 3, 1));
@@ -600,7 +613,7 @@ abstract class CatalogContractTest {
                         new CatalogPiece(other, Optional.empty()),
                         new CatalogPiece(row(2), Optional.empty()));
         for (int i = 0; i < 2; i++) {
-            catalog.copy(SECOND, ORIGIN, listed, OptionalLong.of(7), PieceGate.OPEN);
+            catalog.copy(SECOND, ORIGIN, listed, OptionalLong.of(7), PiecePresenceCheck.OPEN);
             assertThat(catalog.status().aside())
                     .singleElement()
                     .matches(a -> a.piece().equals(piece(1)) && a.seq() < 0);
@@ -653,7 +666,8 @@ abstract class CatalogContractTest {
 
     private static void ship(CatalogDatabase from, CatalogDatabase to) throws Exception {
         long applied = to.status().appliedSeq(from.incarnation());
-        to.apply(SECOND, from.incarnation(), from.readOutbox(applied, 100), PieceGate.OPEN);
+        to.apply(
+                SECOND, from.incarnation(), from.readOutbox(applied, 100), PiecePresenceCheck.OPEN);
     }
 
     private List<UUID> list(CatalogFilter filter) throws Exception {
@@ -661,23 +675,23 @@ abstract class CatalogContractTest {
     }
 
     private static UUID[] pieces(int... numbers) {
-        return IntStream.of(numbers).mapToObj(Rows::piece).toArray(UUID[]::new);
+        return IntStream.of(numbers).mapToObj(SampleRows::piece).toArray(UUID[]::new);
     }
 
     // ---------------------------------------------------------------- history
 
     static HistoryRun run(int job, HistoryRun.Outcome outcome) {
         return HistoryRun.newBuilder()
-                .setClient(Rows.CLIENT.toString())
+                .setClient(SampleRows.CLIENT.toString())
                 .setJob(piece(job).toString())
-                .setMicros(Rows.START + job)
+                .setMicros(SampleRows.START + job)
                 .setOutcome(outcome)
                 .setStoredBytes(10)
                 .build();
     }
 
     private static ReadHistoryRequest.Builder today() {
-        return ReadHistoryRequest.newBuilder().setDay(CatalogHistory.day(Rows.START));
+        return ReadHistoryRequest.newBuilder().setDay(CatalogHistory.day(SampleRows.START));
     }
 
     @Test
@@ -689,7 +703,8 @@ abstract class CatalogContractTest {
         for (HistoryRun run : List.of(good, restore, good, proven)) {
             catalog.addHistory(FIRST, AddHistoryRequest.newBuilder().addRuns(run).build());
         }
-        for (List<String> only : List.of(List.<String>of(), List.of(Rows.CLIENT.toString()))) {
+        for (List<String> only :
+                List.of(List.<String>of(), List.of(SampleRows.CLIENT.toString()))) {
             assertThat(
                             catalog.readHistory(today().setRunsAfterSeq(0).addAllOnly(only).build())
                                     .getRunsList())
@@ -719,8 +734,10 @@ abstract class CatalogContractTest {
                 runs.add(run(job, HistoryRun.Outcome.forNumber(outcome)));
             }
         }
-        StoreFill first = StoreFill.newBuilder().setStore("a:1").setMicros(Rows.START).build();
-        List<StoreFill> fills = List.of(first, first.toBuilder().setMicros(Rows.START + 1).build());
+        StoreFill first =
+                StoreFill.newBuilder().setStore("a:1").setMicros(SampleRows.START).build();
+        List<StoreFill> fills =
+                List.of(first, first.toBuilder().setMicros(SampleRows.START + 1).build());
         var news = AddHistoryRequest.newBuilder().addAllRuns(runs).addAllFills(fills).build();
         CatalogDatabase other = other(1);
         catalog.addHistory(FIRST, news);
@@ -735,7 +752,7 @@ abstract class CatalogContractTest {
         HistorySum sum =
                 HistorySum.newBuilder()
                         .setDay(today().getDay())
-                        .setClient(Rows.CLIENT.toString())
+                        .setClient(SampleRows.CLIENT.toString())
                         .setGood(4)
                         .setAtBoth(2)
                         .setWarned(2)
@@ -749,7 +766,7 @@ abstract class CatalogContractTest {
                     List.of(
                             today().setSums(true),
                             today().setSumsOfClient(sum.getClient()),
-                            today().setSumsSinceMicros(Rows.START))) {
+                            today().setSumsSinceMicros(SampleRows.START))) {
                 assertThat(one.readHistory(question.build()).getSumsList()).containsExactly(sum);
             }
             assertThat(one.readHistory(today().setFills(true).build()).getFillsList())
@@ -780,7 +797,7 @@ abstract class CatalogContractTest {
             catalog.record(FIRST, row(n));
             assertThat(catalog.status().pieces()).isEqualTo(n);
         }
-        catalog.record(FIRST, row(4, Rows.OTHER_CLIENT, "/etc", "main"));
+        catalog.record(FIRST, row(4, SampleRows.OTHER_CLIENT, "/etc", "main"));
         assertThat(catalog.status().pieces()).isEqualTo(4);
         catalog.forget(FIRST, piece(3), "over");
         catalog.forget(FIRST, piece(4), "over");
@@ -789,7 +806,7 @@ abstract class CatalogContractTest {
         assertThat(catalog.readHistory(today().setPieces(true).build()).getPiecesList())
                 .containsExactly(
                         ClientPieces.newBuilder()
-                                .setClient(Rows.CLIENT.toString())
+                                .setClient(SampleRows.CLIENT.toString())
                                 .setPieces(2)
                                 .setNewestId(piece(2).toString())
                                 .setNewestMicros(row(2).record().backupTimeMicros())

@@ -1,9 +1,9 @@
 package io.holdfast.catalog;
 
-import static io.holdfast.catalog.Rows.FIRST;
-import static io.holdfast.catalog.Rows.SECOND;
-import static io.holdfast.catalog.Rows.piece;
-import static io.holdfast.catalog.Rows.row;
+import static io.holdfast.catalog.SampleRows.FIRST;
+import static io.holdfast.catalog.SampleRows.SECOND;
+import static io.holdfast.catalog.SampleRows.piece;
+import static io.holdfast.catalog.SampleRows.row;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
@@ -19,7 +19,7 @@ import io.holdfast.transport.tls.GrpcTls;
 import io.holdfast.transport.tls.PeerIdentity;
 import io.holdfast.transport.tls.TlsMaterial;
 import io.holdfast.transport.wire.RemoteException;
-import io.holdfast.transport.wire.Wire;
+import io.holdfast.transport.wire.WireCodec;
 import java.net.InetSocketAddress;
 import java.nio.file.Path;
 import java.security.SecureRandom;
@@ -84,7 +84,7 @@ final class CatalogServiceTest {
     }
 
     private static io.holdfast.chunk.ChunkId headerOf(UUID piece) {
-        return Rows.header((int) piece.getLeastSignificantBits());
+        return SampleRows.header((int) piece.getLeastSignificantBits());
     }
 
     @AfterEach
@@ -107,7 +107,7 @@ final class CatalogServiceTest {
                         material(role),
                         Set.of(PeerIdentity.NODE));
         channels.add(channel);
-        return new CatalogClient(channel, Wire.contexts(cluster, () -> epoch));
+        return new CatalogClient(channel, WireCodec.contexts(cluster, () -> epoch));
     }
 
     private CatalogClient node(Epoch epoch) throws Exception {
@@ -137,7 +137,7 @@ final class CatalogServiceTest {
         assertThat(node.forget(piece(1), "expired")).isEqualTo(3);
         Tombstone tombstone = new Tombstone(piece(1), "expired", FIRST);
         assertThat(node.get(piece(1))).contains(new CatalogPiece(row(1), Optional.of(tombstone)));
-        assertThat(node.listAll(CatalogFilter.all().ofClient(Rows.CLIENT)))
+        assertThat(node.listAll(CatalogFilter.all().ofClient(SampleRows.CLIENT)))
                 .containsExactly(new CatalogPiece(row(2), Optional.empty()));
         assertThat(node.listAll(CatalogFilter.all().withForgotten()))
                 .containsExactly(
@@ -145,7 +145,7 @@ final class CatalogServiceTest {
                         new CatalogPiece(row(1), Optional.of(tombstone)));
         CatalogPage page = node.list(CatalogFilter.all().withForgotten(), Optional.empty(), 1);
         assertThat(
-                        Rows.ids(
+                        SampleRows.ids(
                                 node.list(CatalogFilter.all().withForgotten(), page.next(), 1)
                                         .pieces()))
                 .containsExactly(piece(1));
@@ -155,7 +155,7 @@ final class CatalogServiceTest {
         assertThat(outbox.lastSeq()).isEqualTo(3);
         assertThat(outbox.entries()).isEqualTo(database.readOutbox(0, 2));
 
-        assertThat(node.apply(Rows.ORIGIN, Rows.entries(1, 4))).isEqualTo(4);
+        assertThat(node.apply(SampleRows.ORIGIN, SampleRows.entries(1, 4))).isEqualTo(4);
         assertThat(node.rebuild(List.of(row(1), row(30)))).isEqualTo(1);
         List<CatalogPiece> copied =
                 List.of(
@@ -172,7 +172,7 @@ final class CatalogServiceTest {
         assertThat(status.firstSeq()).isEqualTo(2);
         assertThat(status.appliedSeq(other)).isEqualTo(9);
         assertThat(status).isEqualTo(database.status());
-        assertThat(status.appliedSeq(Rows.ORIGIN)).isEqualTo(4);
+        assertThat(status.appliedSeq(SampleRows.ORIGIN)).isEqualTo(4);
         assertThat(status.product()).startsWith("SQLite");
     }
 
@@ -181,17 +181,17 @@ final class CatalogServiceTest {
         missing.add(piece(2));
         missing.add(piece(3));
         CatalogClient node = node(FIRST);
-        assertThatThrownBy(() -> node.apply(Rows.ORIGIN, Rows.entries(1, 3)))
+        assertThatThrownBy(() -> node.apply(SampleRows.ORIGIN, SampleRows.entries(1, 3)))
                 .isInstanceOf(RemoteException.Unavailable.class)
                 .hasMessageContaining(piece(2).toString())
                 .hasMessageContaining("applied up to 1");
         missing.remove(piece(3));
-        assertThat(node.apply(Rows.ORIGIN, Rows.entries(1, 3))).isEqualTo(3);
+        assertThat(node.apply(SampleRows.ORIGIN, SampleRows.entries(1, 3))).isEqualTo(3);
         assertThat(node.status().aside())
                 .singleElement()
                 .satisfies(aside -> assertThat(aside.piece()).isEqualTo(piece(2)));
         missing.clear();
-        assertThat(node.apply(Rows.ORIGIN, Rows.entries(2, 2))).isEqualTo(3);
+        assertThat(node.apply(SampleRows.ORIGIN, SampleRows.entries(2, 2))).isEqualTo(3);
         assertThat(node.status().aside()).isEmpty();
     }
 
@@ -199,12 +199,15 @@ final class CatalogServiceTest {
     void refusalsSayWhy() throws Exception {
         CatalogClient node = node(FIRST);
         node.record(row(1));
-        assertRefused(() -> node.record(Rows.withOwner(row(1), "eve")), ErrorDetail.Code.CORRUPT);
         assertRefused(
-                () -> node.record(row(2, Rows.CLIENT, "/" + "x".repeat(4096), "main")),
+                () -> node.record(SampleRows.withOwner(row(1), "eve")), ErrorDetail.Code.CORRUPT);
+        assertRefused(
+                () -> node.record(row(2, SampleRows.CLIENT, "/" + "x".repeat(4096), "main")),
                 ErrorDetail.Code.REFUSED);
         assertRefused(() -> node.forget(piece(5), "expired"), ErrorDetail.Code.NOT_FOUND);
-        assertRefused(() -> node.apply(Rows.ORIGIN, Rows.entries(2, 3)), ErrorDetail.Code.REFUSED);
+        assertRefused(
+                () -> node.apply(SampleRows.ORIGIN, SampleRows.entries(2, 3)),
+                ErrorDetail.Code.REFUSED);
         assertRefused(() -> node.readOutbox(0, 5000), ErrorDetail.Code.REFUSED);
         assertRefused(
                 () -> client(PeerIdentity.NODE, new UUID(1, 2), FIRST).status(),
@@ -223,11 +226,11 @@ final class CatalogServiceTest {
                             assertThat(e.maxEpoch()).contains(SECOND);
                         });
         // The same database behind a process that knows nothing yet.
-        database.record(Rows.THIRD, row(3));
+        database.record(SampleRows.THIRD, row(3));
         assertThatThrownBy(() -> node(SECOND).record(row(4)))
                 .isInstanceOfSatisfying(
                         RemoteException.Refused.class,
-                        e -> assertThat(e.maxEpoch()).contains(Rows.THIRD));
+                        e -> assertThat(e.maxEpoch()).contains(SampleRows.THIRD));
         assertThat(database.get(piece(4))).isEmpty();
     }
 

@@ -28,7 +28,7 @@ class CrashTest {
         Path home = Files.createDirectories(folder.resolve("home"));
         try (CatalogDatabase catalog = CatalogDatabase.open(CatalogDatabaseConfig.embedded(home))) {
             for (int n = 1; n <= ROUNDS; n++) {
-                catalog.record(Rows.FIRST, Rows.row(n));
+                catalog.record(SampleRows.FIRST, SampleRows.row(n));
                 Path crashed = Files.createDirectories(folder.resolve("crash-" + n));
                 for (String file : List.of("catalog.db", "catalog.db-wal")) {
                     Files.copy(home.resolve(file), crashed.resolve(file));
@@ -77,7 +77,8 @@ class CrashTest {
                     entries.addAll(found.readOutbox(after, CatalogDatabase.MAX_BATCH));
                 }
                 for (int n = 1; n <= acknowledged; n++) {
-                    assertThat(found.get(Rows.piece(n)).orElseThrow().row()).isEqualTo(Rows.row(n));
+                    assertThat(found.get(SampleRows.piece(n)).orElseThrow().row())
+                            .isEqualTo(SampleRows.row(n));
                 }
             }
         }
@@ -116,7 +117,7 @@ class CrashTest {
             try (CatalogDatabase catalog =
                     CatalogDatabase.open(CatalogDatabaseConfig.embedded(Path.of(args[0])))) {
                 for (int n = (int) catalog.lastSeq() + 1; ; n++) {
-                    catalog.record(Rows.FIRST, Rows.row(n));
+                    catalog.record(SampleRows.FIRST, SampleRows.row(n));
                     System.out.println(ACKNOWLEDGED + n);
                 }
             }

@@ -13,7 +13,7 @@ final class KilledWriter {
 
     private KilledWriter() {}
 
-    /** Applies entries {@code from+1..to} of {@link Rows#ORIGIN} and dies at {@code step}. */
+    /** Applies entries {@code from+1..to} of {@link SampleRows#ORIGIN} and dies at {@code step}. */
     static void run(CatalogDatabaseConfig config, String step, int from, int to) throws Exception {
         Process process =
                 new ProcessBuilder(
@@ -45,7 +45,7 @@ final class KilledWriter {
         CatalogDatabase catalog =
                 CatalogDatabase.open(
                         CatalogDatabaseConfig.of(args[0], args[1], ""),
-                        new CatalogDatabase.Seams(
+                        new CatalogDatabase.TestHooks(
                                 "",
                                 step -> {
                                     if (armed[0] && step.equals(fatal)) {
@@ -54,10 +54,10 @@ final class KilledWriter {
                                 }));
         armed[0] = true;
         catalog.apply(
-                Rows.FIRST,
-                Rows.ORIGIN,
-                Rows.entries(Integer.parseInt(args[3]) + 1, Integer.parseInt(args[4])),
-                PieceGate.OPEN);
+                SampleRows.FIRST,
+                SampleRows.ORIGIN,
+                SampleRows.entries(Integer.parseInt(args[3]) + 1, Integer.parseInt(args[4])),
+                PiecePresenceCheck.OPEN);
         System.out.println("step " + fatal + " was not reached");
     }
 }

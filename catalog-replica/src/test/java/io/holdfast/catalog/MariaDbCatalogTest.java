@@ -1,7 +1,7 @@
 package io.holdfast.catalog;
 
-import static io.holdfast.catalog.Rows.FIRST;
-import static io.holdfast.catalog.Rows.row;
+import static io.holdfast.catalog.SampleRows.FIRST;
+import static io.holdfast.catalog.SampleRows.row;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
@@ -95,22 +95,30 @@ final class MariaDbCatalogTest extends CatalogContractTest {
         try (CatalogDatabase catalog = CatalogDatabase.open(start)) {
             identity = catalog.incarnation();
             catalog.record(FIRST, row(1));
-            catalog.forget(Rows.SECOND, Rows.piece(1), "ended ");
+            catalog.forget(SampleRows.SECOND, SampleRows.piece(1), "ended ");
             catalog.apply(
-                    Rows.SECOND, Rows.ORIGIN, Rows.entries(1, 3), id -> !id.equals(Rows.header(2)));
-            catalog.rebuildFrom(Rows.SECOND, IntStream.range(10, 410).mapToObj(Rows::row));
+                    SampleRows.SECOND,
+                    SampleRows.ORIGIN,
+                    SampleRows.entries(1, 3),
+                    id -> !id.equals(SampleRows.header(2)));
+            catalog.rebuildFrom(
+                    SampleRows.SECOND, IntStream.range(10, 410).mapToObj(SampleRows::row));
             catalog.addHistory(
-                    Rows.SECOND,
+                    SampleRows.SECOND,
                     AddHistoryRequest.newBuilder()
                             .addRuns(run(1, HistoryRun.Outcome.GOOD))
-                            .addFills(StoreFill.newBuilder().setStore("a:1").setMicros(Rows.START))
+                            .addFills(
+                                    StoreFill.newBuilder()
+                                            .setStore("a:1")
+                                            .setMicros(SampleRows.START))
                             .build());
-            assertThat(tables(catalog)).containsExactlyInAnyOrderElementsOf(CatalogMove.TABLES);
+            assertThat(tables(catalog))
+                    .containsExactlyInAnyOrderElementsOf(CatalogMigration.TABLES);
         }
         List<Object> all = everything(start);
 
         assertThatThrownBy(() ->
-                        CatalogMove.move(
+                        CatalogMigration.move(
                                 start,
                                 there,
                                 _ -> {},
@@ -118,7 +126,7 @@ final class MariaDbCatalogTest extends CatalogContractTest {
                                     throw new IOException("broke off");
                                 }))
                 .hasMessage("broke off");
-        assertThat(CatalogMove.move(start, there, _ -> {}, () -> {}))
+        assertThat(CatalogMigration.move(start, there, _ -> {}, () -> {}))
                 .containsEntry("piece_optional", 1206L)
                 .doesNotContainValue(0L);
         assertThat(everything(there)).isEqualTo(all);
@@ -126,11 +134,11 @@ final class MariaDbCatalogTest extends CatalogContractTest {
                 .as("the old one has another identity")
                 .doesNotContain(identity);
 
-        assertThatThrownBy(() -> CatalogMove.move(there, there, _ -> {}, () -> {}))
+        assertThatThrownBy(() -> CatalogMigration.move(there, there, _ -> {}, () -> {}))
                 .hasMessageContaining("already");
-        assertThatThrownBy(() -> CatalogMove.move(there, start, _ -> {}, () -> {}))
+        assertThatThrownBy(() -> CatalogMigration.move(there, start, _ -> {}, () -> {}))
                 .hasMessageContaining("Name an empty database");
-        CatalogMove.move(there, back, _ -> {}, () -> {});
+        CatalogMigration.move(there, back, _ -> {}, () -> {});
         assertThat(everything(back)).isEqualTo(all);
     }
 

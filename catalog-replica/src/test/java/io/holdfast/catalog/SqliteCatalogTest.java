@@ -1,8 +1,8 @@
 package io.holdfast.catalog;
 
-import static io.holdfast.catalog.Rows.FIRST;
-import static io.holdfast.catalog.Rows.piece;
-import static io.holdfast.catalog.Rows.row;
+import static io.holdfast.catalog.SampleRows.FIRST;
+import static io.holdfast.catalog.SampleRows.piece;
+import static io.holdfast.catalog.SampleRows.row;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
@@ -48,7 +48,8 @@ final class SqliteCatalogTest extends CatalogContractTest {
         List<String> broken = new CopyOnWriteArrayList<>();
         try (CatalogDatabase full =
                 CatalogDatabase.open(
-                        config(8), new CatalogDatabase.Seams("&max_page_count=45", step -> {}))) {
+                        config(8),
+                        new CatalogDatabase.TestHooks("&max_page_count=45", step -> {}))) {
             full.onBroken(broken::add);
             CatalogException refused = null;
             while (refused == null) {

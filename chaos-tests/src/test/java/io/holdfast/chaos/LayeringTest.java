@@ -411,7 +411,7 @@ class LayeringTest {
                 .should(
                         askForAStorageOnlyIn(
                                 Set.of(
-                                        "io.holdfast.agent.service.Orders#client",
+                                        "io.holdfast.agent.service.JobTaskFactory#client",
                                         "io.holdfast.agent.service.RehearsalService$Sample#run")))
                 .because("these run an order, and dial the storage that it names")
                 .check(product);
@@ -564,7 +564,7 @@ class LayeringTest {
                 .that()
                 .resideOutsideOfPackage(in("chunk"))
                 .and()
-                .doNotHaveSimpleName("Der")
+                .doNotHaveSimpleName("DerValidator")
                 .should()
                 .dependOnClassesThat()
                 .haveSimpleName("X509EncodedKeySpec")

@@ -15,15 +15,18 @@ final class FencePhase {
      * @param by who says so. What an own member has promised may be for the own site's planned move: then
      *     the record of this lineage decides who goes on, so it stays open
      */
-    static void higher(Draft d, Epoch other, String by) {
-        d.seen = Draft.max(d.seen, other);
-        Epoch own = d.attempt.isEmpty() ? d.promise : Draft.max(d.attempt.get().epoch(), d.promise);
+    static void higher(SiteStateBuilder d, Epoch other, String by) {
+        d.seen = SiteStateBuilder.max(d.seen, other);
+        Epoch own =
+                d.attempt.isEmpty()
+                        ? d.promise
+                        : SiteStateBuilder.max(d.attempt.get().epoch(), d.promise);
         boolean involved =
                 switch (d.role) {
                     case AWAIT_CONFIRM, ACTIVE, DRAINING, SEALING, PROMOTING -> true;
                     case BOOT, STANDBY, FENCED, RECONCILING, WITNESS -> false;
                 };
-        if (involved && other.compareTo(own) > 0 && d.rules.has(Rule.FENCE)) {
+        if (involved && other.compareTo(own) > 0 && d.rules.has(ProtocolRule.FENCE)) {
             fence(d, other);
             if (!d.group.stretched() && !d.config.ownMembers().contains(by)) {
                 d.effects.add(new SiteEffect.CloseLineage(other));
@@ -35,12 +38,12 @@ final class FencePhase {
      * T4 at once: the other site's epoch is promised on disk, and this site was active below it. Its log
      * stays open: the EpochChange of its own planned move may stand in it, which the other site needs.
      */
-    static void overtaken(Draft d) {
+    static void overtaken(SiteStateBuilder d) {
         fence(d, d.promise);
     }
 
     /** Stops everything. In a stretched lineage Raft goes on: the higher epoch may be in its log. */
-    private static void fence(Draft d, Epoch other) {
+    private static void fence(SiteStateBuilder d, Epoch other) {
         d.stopServices();
         d.raisePromise(other, "");
         if (!d.group.stretched()) {
@@ -52,8 +55,8 @@ final class FencePhase {
     }
 
     /** T10: the other site is active in this epoch, in a lineage that this member does not have. */
-    static void reconcile(Draft d, Epoch active, Epoch lineage) {
-        d.seen = Draft.max(d.seen, active);
+    static void reconcile(SiteStateBuilder d, Epoch active, Epoch lineage) {
+        d.seen = SiteStateBuilder.max(d.seen, active);
         if (d.role == SiteRole.RECONCILING) {
             if (!active.equals(d.promise)) {
                 d.raisePromise(active, "");
@@ -79,7 +82,7 @@ final class FencePhase {
     }
 
     /** For another lineage, which is durable when it is joined; no group until then. */
-    private static void leave(Draft d, Epoch lineage) {
+    private static void leave(SiteStateBuilder d, Epoch lineage) {
         d.lineage = lineage;
         if (d.config.profile().isP3()) {
             // The shell tells the shape of the group that it joins.
@@ -87,15 +90,15 @@ final class FencePhase {
         }
     }
 
-    private static void archive(Draft d, Epoch active) {
-        if (d.rules.has(Rule.ARCHIVE_DIVERGENT)) {
+    private static void archive(SiteStateBuilder d, Epoch active) {
+        if (d.rules.has(ProtocolRule.ARCHIVE_DIVERGENT)) {
             d.effects.add(new SiteEffect.BeginReconcile(active));
         } else {
             join(d, active);
         }
     }
 
-    static void reconcileDone(Draft d, SiteEvent.ReconcileDone e) {
+    static void reconcileDone(SiteStateBuilder d, SiteEvent.ReconcileDone e) {
         if (d.role != SiteRole.RECONCILING) {
             d.ignore(e);
         } else if (e.epoch().compareTo(d.promise) < 0) {
@@ -106,7 +109,7 @@ final class FencePhase {
         }
     }
 
-    private static void join(Draft d, Epoch active) {
+    private static void join(SiteStateBuilder d, Epoch active) {
         d.raisePromise(active, "");
         d.epoch = active;
         d.effects.add(new SiteEffect.JoinLineage(active, d.lineage));

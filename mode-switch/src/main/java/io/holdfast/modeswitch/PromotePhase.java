@@ -15,9 +15,9 @@ final class PromotePhase {
 
     private PromotePhase() {}
 
-    static void operatorFailover(Draft d, SiteEvent.OperatorFailover e) {
+    static void operatorFailover(SiteStateBuilder d, SiteEvent.OperatorFailover e) {
         for (SiteEvent.Sight sight : e.sights()) {
-            d.seen = Draft.max(d.seen, sight.epoch());
+            d.seen = SiteStateBuilder.max(d.seen, sight.epoch());
         }
         if (d.config.site() == Site.WITNESS) {
             // In every role: a fenced or reconciling witness is no more of a site than a voting
@@ -25,27 +25,27 @@ final class PromotePhase {
             d.refuse("a witness stores no backup and is never active.");
             return;
         }
-        if (d.config.leaves() && d.rules.has(Rule.LEAVING_STAYS_PASSIVE)) {
+        if (d.config.leaves() && d.rules.has(ProtocolRule.LEAVING_STAYS_PASSIVE)) {
             d.refuse("this site is being removed from the cluster, and takes over no more.");
             return;
         }
         switch (d.role) {
             case STANDBY, AWAIT_CONFIRM -> {
-                if (mustForce(d, e, Rule.FORCE_NEEDED) && !e.sights().isEmpty()) {
+                if (mustForce(d, e, ProtocolRule.FORCE_NEEDED) && !e.sights().isEmpty()) {
                     d.refuse(
                             "the other site answers: "
                                     + sights(e)
                                     + ". Use switchover for a planned move, or --force if it must"
                                     + " not go on.");
-                } else if (StretchedPhase.operatorTakesOver(d, e)) {
+                } else if (StretchedClusterPhase.operatorTakesOver(d, e)) {
                     return;
                 } else {
-                    seal(d, forkEpoch(d), ChangeKind.FORCED);
+                    seal(d, forkEpoch(d), EpochChangeKind.FORCED);
                 }
             }
             case FENCED, RECONCILING -> {
-                if (!mustForce(d, e, Rule.FORCE_FENCED)) {
-                    seal(d, forkEpoch(d), ChangeKind.FORCED);
+                if (!mustForce(d, e, ProtocolRule.FORCE_FENCED)) {
+                    seal(d, forkEpoch(d), EpochChangeKind.FORCED);
                 } else {
                     d.refuse(
                             "this site is "
@@ -61,9 +61,9 @@ final class PromotePhase {
             case ACTIVE -> d.refuse("this site is ACTIVE already in epoch " + d.epoch + ".");
             case DRAINING -> {
                 boolean sealed = d.at(Stage.SEAL) || d.at(Stage.HANDOVER);
-                boolean may = !mustForce(d, e, Rule.FORCE_AFTER_BARRIER);
+                boolean may = !mustForce(d, e, ProtocolRule.FORCE_AFTER_BARRIER);
                 if (may && sealed && !d.group.stretched()) {
-                    seal(d, forkEpoch(d), ChangeKind.FORCED);
+                    seal(d, forkEpoch(d), EpochChangeKind.FORCED);
                 } else {
                     d.refuse(
                             "this site hands over to the other one; run failover there instead. If"
@@ -78,7 +78,8 @@ final class PromotePhase {
     }
 
     /** Whether the operator has to insist, and does not. */
-    static boolean mustForce(Draft d, SiteEvent.OperatorFailover e, Rule because) {
+    static boolean mustForce(
+            SiteStateBuilder d, SiteEvent.OperatorFailover e, ProtocolRule because) {
         return !e.force() && d.rules.has(because);
     }
 
@@ -97,24 +98,24 @@ final class PromotePhase {
      * <p>Where this site was the active one, a member that is down may have promised the other site's next epoch, for
      * a planned move. The fork goes above that: else the member would fence it on its return, for an epoch that nobody opens.
      */
-    private static Epoch forkEpoch(Draft d) {
+    private static Epoch forkEpoch(SiteStateBuilder d) {
         Epoch next = d.next(d.config.site());
-        boolean leaveOut = d.config.profile().isP3() && d.rules.has(Rule.FORK_ABOVE_LOG);
+        boolean leaveOut = d.config.profile().isP3() && d.rules.has(ProtocolRule.FORK_ABOVE_LOG);
         boolean belowMove =
                 d.epoch.site() == d.config.site()
                         && d.config.ownQuorum() < d.config.ownMembers().size()
                         && !d.config.peerMembers().isEmpty()
                         && next.compareTo(d.epoch.successor(d.config.site().peer())) < 0
-                        && d.rules.has(Rule.FORK_ABOVE_MOVE);
+                        && d.rules.has(ProtocolRule.FORK_ABOVE_MOVE);
         return leaveOut || belowMove ? next.successor(next.site()) : next;
     }
 
-    static void seal(Draft d, Epoch next, ChangeKind kind) {
+    static void seal(SiteStateBuilder d, Epoch next, EpochChangeKind kind) {
         d.become(SiteRole.SEALING);
         d.confirmations = Set.of();
         d.attempt = Optional.of(new Attempt(next, kind, d.config.self(), Stage.PROMISES));
         d.waitMillis = 0;
-        if (kind == ChangeKind.PLANNED) {
+        if (kind == EpochChangeKind.PLANNED) {
             // Before the promise: nobody else goes on, so a crash from here on must not end it.
             d.persistRole(SiteRole.SEALING);
         }
@@ -127,7 +128,7 @@ final class PromotePhase {
         askOthers(d, next);
     }
 
-    static void askOthers(Draft d, Epoch next) {
+    static void askOthers(SiteStateBuilder d, Epoch next) {
         Set<String> others = new TreeSet<>(d.config.ownMembers());
         others.remove(d.config.self());
         if (!others.isEmpty()) {
@@ -135,14 +136,14 @@ final class PromotePhase {
         }
     }
 
-    static void promiseAsked(Draft d, SiteEvent.PromiseAsked e) {
+    static void promiseAsked(SiteStateBuilder d, SiteEvent.PromiseAsked e) {
         boolean higher = e.epoch().compareTo(d.promise) > 0;
         boolean again =
                 e.epoch().equals(d.promise)
                         && (d.promisedTo.equals(e.candidate())
                                 // Only the other site can open that one.
                                 || e.epoch().site() != d.config.site()
-                                || !d.rules.has(Rule.PROMISE_NAMES_CANDIDATE));
+                                || !d.rules.has(ProtocolRule.PROMISE_NAMES_CANDIDATE));
         boolean own =
                 d.role != SiteRole.WITNESS
                         && d.config.ownMembers().contains(d.config.self())
@@ -156,7 +157,7 @@ final class PromotePhase {
             giveWay(d, e.epoch(), e.candidate());
         }
         SiteEffect grant = new SiteEffect.GrantPromise(e.candidate(), e.epoch());
-        if (d.rules.has(Rule.PERSIST_BEFORE_ANNOUNCE)) {
+        if (d.rules.has(ProtocolRule.PERSIST_BEFORE_ANNOUNCE)) {
             d.effects.add(grant);
         } else {
             d.effects.add(announcement, grant);
@@ -164,7 +165,7 @@ final class PromotePhase {
     }
 
     /** Gives way to a higher epoch that another member leads, and waits for it. */
-    static void giveWay(Draft d, Epoch other, String candidate) {
+    static void giveWay(SiteStateBuilder d, Epoch other, String candidate) {
         d.stopServices();
         d.raisePromise(other, candidate);
         d.closeGate(other);
@@ -178,7 +179,7 @@ final class PromotePhase {
         }
     }
 
-    static void promiseDurable(Draft d, SiteEvent.PromiseDurable e) {
+    static void promiseDurable(SiteStateBuilder d, SiteEvent.PromiseDurable e) {
         if (d.attempt.isEmpty()
                 || !d.attempt.get().epoch().equals(e.epoch())
                 || !d.config.ownMembers().contains(e.member())) {
@@ -195,30 +196,30 @@ final class PromotePhase {
             d.waitMillis = Math.min(d.waitMillis, d.config.attemptMillis() / 2);
             d.effects.add(new SiteEffect.ReadTails(more.epoch(), more.promises()));
         } else if (more.stage() == Stage.SEAL && more.promises().equals(d.config.ownMembers())) {
-            MovePhase.handOver(d, more);
+            SwitchoverPhase.handOver(d, more);
         }
     }
 
-    private static int readQuorum(Draft d) {
-        return d.rules.has(Rule.READ_QUORUM) ? d.config.ownQuorum() : 1;
+    private static int readQuorum(SiteStateBuilder d) {
+        return d.rules.has(ProtocolRule.READ_QUORUM) ? d.config.ownQuorum() : 1;
     }
 
-    static void promiseRefused(Draft d, SiteEvent.PromiseRefused e) {
-        d.seen = Draft.max(d.seen, e.promise());
+    static void promiseRefused(SiteStateBuilder d, SiteEvent.PromiseRefused e) {
+        d.seen = SiteStateBuilder.max(d.seen, e.promise());
         boolean beaten =
                 d.attempt.isPresent()
                         && (d.role == SiteRole.SEALING || d.role == SiteRole.PROMOTING)
                         && e.promise().compareTo(d.attempt.get().epoch())
-                                >= (d.attempt.get().kind() == ChangeKind.PLANNED ? 1 : 0);
+                                >= (d.attempt.get().kind() == EpochChangeKind.PLANNED ? 1 : 0);
         if (beaten) {
             giveUp(d, e.member() + " has promised epoch " + e.promise() + " to another");
         }
     }
 
     /** Of a planned move only for now: the other site has handed over, and waits. */
-    static void giveUp(Draft d, String why) {
+    static void giveUp(SiteStateBuilder d, String why) {
         Attempt current = d.attempt.orElseThrow();
-        if (current.kind() == ChangeKind.PLANNED && d.rules.has(Rule.FINISH_MOVE)) {
+        if (current.kind() == EpochChangeKind.PLANNED && d.rules.has(ProtocolRule.FINISH_MOVE)) {
             StartPhase.ask(d);
             return;
         }
@@ -228,7 +229,7 @@ final class PromotePhase {
         d.refuse("the promotion to epoch " + failed + " ended: " + why + ". Run failover again.");
     }
 
-    static void tailsRead(Draft d, SiteEvent.TailsRead e) {
+    static void tailsRead(SiteStateBuilder d, SiteEvent.TailsRead e) {
         if (!d.at(Stage.TAILS, e.epoch())
                 || !d.attempt.orElseThrow().promises().containsAll(e.members())) {
             d.ignore(e);
@@ -238,8 +239,8 @@ final class PromotePhase {
             tooFewLogs(d, e);
             return;
         }
-        d.seen = Draft.max(d.seen, e.newest());
-        if (e.newest().compareTo(e.epoch()) > 0 && d.rules.has(Rule.FORK_ABOVE_LOG)) {
+        d.seen = SiteStateBuilder.max(d.seen, e.newest());
+        if (e.newest().compareTo(e.epoch()) > 0 && d.rules.has(ProtocolRule.FORK_ABOVE_LOG)) {
             // Epochs in a log only rise (I14): once more, above what stands there.
             seal(d, forkEpoch(d), d.attempt.orElseThrow().kind());
             return;
@@ -257,7 +258,7 @@ final class PromotePhase {
      * A quorum has promised, and not that many of them have a log: one that promises later may have the
      * one that is missing, so it is read, too. Who has promised already is not asked again.
      */
-    private static void tooFewLogs(Draft d, SiteEvent.TailsRead e) {
+    private static void tooFewLogs(SiteStateBuilder d, SiteEvent.TailsRead e) {
         Attempt current = d.attempt.orElseThrow();
         if (!e.asked().containsAll(current.promises())) {
             if (current.logs().isEmpty()) {
@@ -275,7 +276,7 @@ final class PromotePhase {
         }
     }
 
-    private static String logsMissing(Draft d, Set<String> logs) {
+    private static String logsMissing(SiteStateBuilder d, Set<String> logs) {
         return "it needs the logs of "
                 + readQuorum(d)
                 + " members of site "
@@ -288,7 +289,7 @@ final class PromotePhase {
                 + " the other members";
     }
 
-    static void lineageOpen(Draft d, SiteEvent.LineageOpen e) {
+    static void lineageOpen(SiteStateBuilder d, SiteEvent.LineageOpen e) {
         if (!d.at(Stage.LINEAGE, e.epoch())) {
             d.ignore(e);
             return;
@@ -301,7 +302,7 @@ final class PromotePhase {
                         e.epoch(), d.epoch, current.kind(), d.config.self()));
     }
 
-    static void epochChangeCommitted(Draft d, SiteEvent.EpochChangeCommitted e) {
+    static void epochChangeCommitted(SiteStateBuilder d, SiteEvent.EpochChangeCommitted e) {
         if (d.at(Stage.COMMIT, e.epoch())) {
             d.epoch = e.epoch();
             d.lineage = e.epoch();
@@ -321,7 +322,7 @@ final class PromotePhase {
     }
 
     /** Time passes in SEALING and PROMOTING. */
-    static void tick(Draft d, long elapsedMillis) {
+    static void tick(SiteStateBuilder d, long elapsedMillis) {
         d.waitMillis += elapsedMillis;
         if (d.waitMillis < d.config.attemptMillis()) {
             return;

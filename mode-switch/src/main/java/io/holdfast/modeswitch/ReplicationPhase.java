@@ -4,7 +4,7 @@ package io.holdfast.modeswitch;
 final class ReplicationPhase {
     private ReplicationPhase() {}
 
-    static void begin(Draft d) {
+    static void begin(SiteStateBuilder d) {
         d.replication = ReplicationState.ASYNC_WAIT;
         d.caughtUp = false;
         d.silentMillis = 0;
@@ -12,15 +12,15 @@ final class ReplicationPhase {
         commitAsync(d);
     }
 
-    private static void commitAsync(Draft d) {
+    private static void commitAsync(SiteStateBuilder d) {
         d.replication = ReplicationState.ASYNC_WAIT;
         d.effects.add(new SiteEffect.CommitReplication(ReplicationState.ASYNC));
-        if (!d.rules.has(Rule.COMMIT_BEFORE_UNPROTECTED)) {
+        if (!d.rules.has(ProtocolRule.COMMIT_BEFORE_UNPROTECTED)) {
             d.replication = ReplicationState.ASYNC;
         }
     }
 
-    static void peerInTime(Draft d) {
+    static void peerInTime(SiteStateBuilder d) {
         d.silentMillis = 0;
         if (d.role == SiteRole.ACTIVE && d.replication == ReplicationState.ASYNC) {
             d.replication = ReplicationState.CATCHUP;
@@ -30,14 +30,14 @@ final class ReplicationPhase {
         }
     }
 
-    static void caughtUp(Draft d) {
+    static void caughtUp(SiteStateBuilder d) {
         if (d.role == SiteRole.ACTIVE && d.replication == ReplicationState.CATCHUP && !d.caughtUp) {
             d.caughtUp = true;
             d.waitMillis = 0;
         }
     }
 
-    static void committed(Draft d, SiteEvent.ReplicationCommitted e) {
+    static void committed(SiteStateBuilder d, SiteEvent.ReplicationCommitted e) {
         if (d.role == SiteRole.ACTIVE
                 && d.replication == ReplicationState.ASYNC_WAIT
                 && e.state() == ReplicationState.ASYNC) {
@@ -53,16 +53,16 @@ final class ReplicationPhase {
         }
     }
 
-    private static boolean level(Draft d) {
-        return d.caughtUp || !d.rules.has(Rule.CATCHUP_BARRIER);
+    private static boolean level(SiteStateBuilder d) {
+        return d.caughtUp || !d.rules.has(ProtocolRule.CATCHUP_BARRIER);
     }
 
-    private static long stableMillis(Draft d) {
-        return d.rules.has(Rule.CATCHUP_STABLE) ? d.config.stableMillis() : 1;
+    private static long stableMillis(SiteStateBuilder d) {
+        return d.rules.has(ProtocolRule.CATCHUP_STABLE) ? d.config.stableMillis() : 1;
     }
 
     /** Time passes in ACTIVE. */
-    static void tick(Draft d, long elapsedMillis) {
+    static void tick(SiteStateBuilder d, long elapsedMillis) {
         d.silentMillis += elapsedMillis;
         boolean silent = d.silentMillis >= d.config.degradeMillis();
         switch (d.replication) {

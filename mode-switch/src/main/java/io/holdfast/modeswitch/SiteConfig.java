@@ -29,7 +29,7 @@ public record SiteConfig(
         long degradeMillis,
         long stableMillis,
         long attemptMillis,
-        Profile profile,
+        FailoverProfile profile,
         long revision,
         Optional<Site> leaving) {
     /** Silence of 10 s degrades (t_degrade). */
@@ -66,7 +66,7 @@ public record SiteConfig(
             long degradeMillis,
             long stableMillis,
             long attemptMillis,
-            Profile profile) {
+            FailoverProfile profile) {
         this(
                 site,
                 self,
@@ -107,7 +107,7 @@ public record SiteConfig(
                 degradeMillis,
                 stableMillis,
                 attemptMillis,
-                Profile.p2());
+                FailoverProfile.p2());
     }
 
     /** A configuration of profile P2 with the times of the protocol. */
@@ -118,7 +118,7 @@ public record SiteConfig(
     }
 
     /** The same in another profile. */
-    public SiteConfig with(Profile other) {
+    public SiteConfig with(FailoverProfile other) {
         return new SiteConfig(
                 site,
                 self,

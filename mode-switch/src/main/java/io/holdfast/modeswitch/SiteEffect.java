@@ -43,7 +43,7 @@ public sealed interface SiteEffect {
 
     /**
      * Read the whole logs of these members, which have promised, and tell {@code TailsRead}. Of each member
-     * the log of the lineage that it stands in, or the newest that it has whole, see {@link TailKey}.
+     * the log of the lineage that it stands in, or the newest that it has whole, see {@link LogTailRank}.
      */
     record ReadTails(Epoch epoch, Set<String> members) implements SiteEffect {}
 
@@ -70,7 +70,7 @@ public sealed interface SiteEffect {
      * @param kind FORCED or PLANNED
      * @param coordinator member that promotes its site, for a switchover
      */
-    record CommitEpochChange(Epoch epoch, Epoch parent, ChangeKind kind, String coordinator)
+    record CommitEpochChange(Epoch epoch, Epoch parent, EpochChangeKind kind, String coordinator)
             implements SiteEffect {}
 
     /**
@@ -82,7 +82,7 @@ public sealed interface SiteEffect {
      * @param kind FORCED, AUTOMATIC or PLANNED
      * @param coordinator who shall lead
      */
-    record ChangeEpoch(Epoch epoch, Epoch parent, ChangeKind kind, String coordinator)
+    record ChangeEpoch(Epoch epoch, Epoch parent, EpochChangeKind kind, String coordinator)
             implements SiteEffect {}
 
     /** Send SiteAcks for this lineage again: its newest epoch is no lower than the promise (P3). */

@@ -190,7 +190,7 @@ public sealed interface SiteEvent {
     record EpochApplied(Epoch epoch, String coordinator) implements SiteEvent {}
 
     /** What the applied record says about automatic failover. */
-    record AutoFailover(boolean on, Profile.Requires requires) implements SiteEvent {}
+    record AutoFailover(boolean on, FailoverProfile.Requires requires) implements SiteEvent {}
 
     /**
      * What the applied record says about the data.

@@ -44,7 +44,7 @@ public record SiteState(
         boolean caughtUp,
         long silentMillis,
         long waitMillis,
-        GroupView group) {
+        RaftGroupView group) {
     /** Copies the set. */
     public SiteState {
         confirmations = sorted(confirmations);
@@ -67,7 +67,7 @@ public record SiteState(
      */
     public record Attempt(
             Epoch epoch,
-            ChangeKind kind,
+            EpochChangeKind kind,
             String coordinator,
             Set<String> promises,
             Stage stage,
@@ -79,7 +79,7 @@ public record SiteState(
         }
 
         /** One that begins. */
-        Attempt(Epoch epoch, ChangeKind kind, String coordinator, Stage stage) {
+        Attempt(Epoch epoch, EpochChangeKind kind, String coordinator, Stage stage) {
             this(epoch, kind, coordinator, Set.of(), stage, Optional.empty());
         }
 
@@ -145,12 +145,12 @@ public record SiteState(
                 false,
                 0,
                 0,
-                config.profile().isP3() ? GroupView.UNKNOWN : GroupView.NONE);
+                config.profile().isP3() ? RaftGroupView.UNKNOWN : RaftGroupView.NONE);
     }
 
     /**
      * Whether this member may command agents and stores. In P3 only while its lease lasts: a shell
-     * that has not ticked for {@link GroupView#leaseLeftMillis} must not command any more.
+     * that has not ticked for {@link RaftGroupView#leaseLeftMillis} must not command any more.
      */
     public boolean mayCommand() {
         boolean commands =

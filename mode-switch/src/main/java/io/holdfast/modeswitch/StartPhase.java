@@ -10,7 +10,7 @@ import java.util.TreeSet;
 final class StartPhase {
     private StartPhase() {}
 
-    static void booted(Draft d, SiteEvent.Booted e) {
+    static void booted(SiteStateBuilder d, SiteEvent.Booted e) {
         if (d.role != SiteRole.BOOT) {
             throw new IllegalStateException("Booted in " + d.role + "; only BOOT can boot");
         }
@@ -22,13 +22,13 @@ final class StartPhase {
         d.lineage = e.lineage();
         d.promise = e.promise();
         d.promisedTo = e.promisedTo();
-        d.seen = Draft.max(d.seen, d.promise);
+        d.seen = SiteStateBuilder.max(d.seen, d.promise);
         d.round = e.round();
         if (d.config.site() != Site.WITNESS
                 && e.role() == SiteRole.ACTIVE
                 && d.promise.equals(d.epoch)) {
             d.become(SiteRole.AWAIT_CONFIRM);
-            if (d.rules.has(Rule.CONFIRM_AFTER_BOOT)) {
+            if (d.rules.has(ProtocolRule.CONFIRM_AFTER_BOOT)) {
                 d.effects.add(new SiteEffect.AskConfirmation(others(d), d.round));
             } else {
                 resume(d);
@@ -40,7 +40,7 @@ final class StartPhase {
                         && d.promise.compareTo(d.epoch) > 0
                         && d.promise.site() == d.config.site()
                         && d.promisedTo.equals(d.config.self());
-        if (promotes && d.rules.has(Rule.FINISH_MOVE)) {
+        if (promotes && d.rules.has(ProtocolRule.FINISH_MOVE)) {
             ask(d);
             return;
         }
@@ -48,8 +48,8 @@ final class StartPhase {
                 && !d.config.profile().isP3()
                 && e.role() == SiteRole.ACTIVE
                 && d.promise.site() == d.config.site().peer()) {
-            if (MovePhase.handsOver(d)) {
-                MovePhase.interrupted(d);
+            if (SwitchoverPhase.handsOver(d)) {
+                SwitchoverPhase.interrupted(d);
             } else {
                 FencePhase.overtaken(d);
             }
@@ -63,21 +63,21 @@ final class StartPhase {
     }
 
     /** T2, and T8d: whether a higher epoch is known to anybody. */
-    static void ask(Draft d) {
+    static void ask(SiteStateBuilder d) {
         d.attempt = Optional.empty();
         d.confirmations = Set.of();
         d.become(SiteRole.AWAIT_CONFIRM);
         d.effects.add(new SiteEffect.AskConfirmation(others(d), d.round));
     }
 
-    static void resume(Draft d) {
+    static void resume(SiteStateBuilder d) {
         d.become(SiteRole.ACTIVE);
         d.startServices();
     }
 
-    static void peerReport(Draft d, SiteEvent.PeerReport e) {
+    static void peerReport(SiteStateBuilder d, SiteEvent.PeerReport e) {
         if (d.config.profile().isP3()) {
-            StretchedPhase.heardOf(d, e.member());
+            StretchedClusterPhase.heardOf(d, e.member());
         }
         boolean sameLineage = d.group.stretched() && e.lineage().equals(d.lineage);
         // Elected in the lineage that it has to join, as it was fenced or has promised, and has not
@@ -103,26 +103,26 @@ final class StartPhase {
             FencePhase.reconcile(d, d.epoch, e.lineage());
             return;
         }
-        FencePhase.higher(d, Draft.max(e.promise(), e.epoch()), e.member());
-        boolean asked = e.round() == d.round || !d.rules.has(Rule.FRESH_REPORTS);
+        FencePhase.higher(d, SiteStateBuilder.max(e.promise(), e.epoch()), e.member());
+        boolean asked = e.round() == d.round || !d.rules.has(ProtocolRule.FRESH_REPORTS);
         if (d.role == SiteRole.AWAIT_CONFIRM
                 && !d.group.stretched()
                 && asked
                 && e.promise().compareTo(d.promise) <= 0) {
-            d.confirmations = Draft.plus(d.confirmations, e.member());
+            d.confirmations = SiteStateBuilder.plus(d.confirmations, e.member());
             goOnIfConfirmed(d);
         }
     }
 
     /** Time passes in AWAIT_CONFIRM. The only member of the only site has nobody to ask. */
-    static void tick(Draft d) {
+    static void tick(SiteStateBuilder d) {
         d.effects.add(new SiteEffect.AskConfirmation(others(d), d.round));
         if (others(d).isEmpty()) {
             goOnIfConfirmed(d);
         }
     }
 
-    private static void goOnIfConfirmed(Draft d) {
+    private static void goOnIfConfirmed(SiteStateBuilder d) {
         if (!confirmed(d)) {
             return;
         }
@@ -132,12 +132,12 @@ final class StartPhase {
             // One that took too long may have been promised away: nobody is above, so the next.
             boolean late = d.waitMillis >= d.config.attemptMillis();
             Epoch next = late ? d.next(d.config.site()) : d.promise;
-            PromotePhase.seal(d, next, ChangeKind.PLANNED);
+            PromotePhase.seal(d, next, EpochChangeKind.PLANNED);
         }
     }
 
     /** A quorum of each site, so that it meets the quorum that would have sealed a higher epoch. */
-    private static boolean confirmed(Draft d) {
+    private static boolean confirmed(SiteStateBuilder d) {
         int peers = 0;
         int own = 1;
         for (String member : d.confirmations) {
@@ -145,10 +145,10 @@ final class StartPhase {
             own += d.config.ownMembers().contains(member) ? 1 : 0;
         }
         return (peers >= d.config.peerQuorum() || d.config.peerMembers().isEmpty())
-                && (own >= d.config.ownQuorum() || !d.rules.has(Rule.CONFIRM_ASKS_OWN));
+                && (own >= d.config.ownQuorum() || !d.rules.has(ProtocolRule.CONFIRM_ASKS_OWN));
     }
 
-    private static Set<String> others(Draft d) {
+    private static Set<String> others(SiteStateBuilder d) {
         Set<String> others = new TreeSet<>(d.config.ownMembers());
         others.addAll(d.config.peerMembers());
         others.remove(d.config.self());

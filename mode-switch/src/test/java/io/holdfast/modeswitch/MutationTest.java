@@ -31,14 +31,14 @@ class MutationTest {
                     "R2", "stable");
 
     /** Rules that a few seeds in a million miss: the hunt begins at one of these. */
-    private static final Map<Rule, Long> RARE =
+    private static final Map<ProtocolRule, Long> RARE =
             Map.of(
-                    Rule.COORDINATOR_FOLLOWS, 609_321L,
-                    Rule.FORK_ABOVE_MOVE, 329_596L,
-                    Rule.LOST_MBR_YIELDS, 107_132L);
+                    ProtocolRule.COORDINATOR_FOLLOWS, 609_321L,
+                    ProtocolRule.FORK_ABOVE_MOVE, 329_596L,
+                    ProtocolRule.LOST_MBR_YIELDS, 107_132L);
 
     /** Where each is missed soonest. */
-    private static SimProfile profile(Rule rule) {
+    private static SimProfile profile(ProtocolRule rule) {
         return switch (rule) {
             case EPOCH_CARRIES_SITE,
                     CONFIRM_AFTER_BOOT,
@@ -102,16 +102,16 @@ class MutationTest {
     }
 
     /** Whatever comes first; but the barrier's own check must not hide behind that of the time. */
-    private static String mustBreak(Rule rule) {
-        return rule == Rule.CATCHUP_BARRIER ? "R2" : ".*";
+    private static String mustBreak(ProtocolRule rule) {
+        return rule == ProtocolRule.CATCHUP_BARRIER ? "R2" : ".*";
     }
 
     /** The seeds it took, and what was broken; empty when it was not missed. */
-    private static List<String> hunt(Rule rule, SimProfile profile) {
+    private static List<String> hunt(ProtocolRule rule, SimProfile profile) {
         long from = RARE.getOrDefault(rule, 1L);
         for (long seed = from; seed < from + SEEDS; seed++) {
             try {
-                Simulation.run(seed, profile, new Rules(EnumSet.of(rule)));
+                Simulation.run(seed, profile, new EnabledProtocolRules(EnumSet.of(rule)));
             } catch (SimViolation missed) {
                 if (!missed.invariant().matches(mustBreak(rule))) {
                     continue;
@@ -128,7 +128,7 @@ class MutationTest {
         List<String> idle = new ArrayList<>();
         Set<String> broken = new TreeSet<>();
         System.out.println("| Rule removed | Profile | Seeds | Broken |");
-        for (Rule rule : Rule.values()) {
+        for (ProtocolRule rule : ProtocolRule.values()) {
             List<String> missed = hunt(rule, profile(rule));
             if (missed.isEmpty()) {
                 idle.add(rule + " in " + profile(rule).word());

@@ -250,7 +250,7 @@ final class SimChecks {
     private static boolean planned(Epoch epoch, Entry[] log) {
         for (int i = log.length - 1; i >= 0; i--) {
             if (epoch.equals(log[i].epoch)) {
-                return log[i].change == ChangeKind.PLANNED;
+                return log[i].change == EpochChangeKind.PLANNED;
             }
         }
         return false;
@@ -326,7 +326,7 @@ final class SimChecks {
 
     void catchUpBegins(SimMember m) {
         SimLog log = m.log;
-        SiteAckBook book = m.book;
+        SiteAckTracker book = m.book;
         if (log == null || book == null || log.length == 0) {
             catchUps[m.index] = null;
             return;
@@ -378,7 +378,7 @@ final class SimChecks {
     // ---- I8
 
     /** What is shown as protected is on the disks of a quorum of the other site. */
-    void shown(SimMember m, SimLog log, SiteAckBook book, int shown) {
+    void shown(SimMember m, SimLog log, SiteAckTracker book, int shown) {
         Entry last = log.entries[shown - 1];
         int there = 0;
         for (SimMember o : world.members) {
@@ -528,8 +528,8 @@ final class SimChecks {
         }
         for (SimMember o : world.members) {
             if (o.site() != m.site() && world.serves(o)) {
-                Epoch newest = Draft.max(o.state.epoch(), m.state.epoch());
-                Epoch lineage = Draft.max(o.state.lineage(), m.state.lineage());
+                Epoch newest = SiteStateBuilder.max(o.state.epoch(), m.state.epoch());
+                Epoch lineage = SiteStateBuilder.max(o.state.lineage(), m.state.lineage());
                 Epoch other = newest.equals(o.state.epoch()) ? m.state.epoch() : o.state.epoch();
                 if (!forced.contains(newest)
                         && !forced.contains(lineage)
@@ -607,8 +607,8 @@ final class SimChecks {
     // ---- automatic failover (3.6)
 
     void automatic(SimMember m, SimLog log) {
-        Profile profile = m.config.profile();
-        if (profile.requires() == Profile.Requires.PROTECTED_BACKUPS
+        FailoverProfile profile = m.config.profile();
+        if (profile.requires() == FailoverProfile.Requires.PROTECTED_BACKUPS
                 && !SimShell.backupsProtected(log, log.applied)) {
             throw new SimViolation(
                     "policy: " + m.id + " takes over by itself, and backups are not protected");
@@ -694,7 +694,7 @@ final class SimChecks {
     @Nullable Epoch newest() {
         Epoch newest = null;
         for (Activation a : activations) {
-            newest = newest == null ? a.epoch() : Draft.max(newest, a.epoch());
+            newest = newest == null ? a.epoch() : SiteStateBuilder.max(newest, a.epoch());
         }
         return newest;
     }

@@ -1,6 +1,7 @@
 package io.holdfast.modeswitch;
 
 import io.holdfast.standard.Epoch;
+import io.holdfast.standard.Site;
 import java.util.Arrays;
 import java.util.UUID;
 import org.jspecify.annotations.Nullable;
@@ -39,7 +40,7 @@ final class SimLog {
         final long term;
         @Nullable Epoch epoch;
         String coordinator = "";
-        ChangeKind change = ChangeKind.FIRST;
+        EpochChangeKind change = EpochChangeKind.FIRST;
 
         /** An EpochChange that opens another lineage: the last of a drained one. */
         boolean handsOver;
@@ -80,7 +81,7 @@ final class SimLog {
         boolean stretched;
 
         /** Whose members may lead while it is not stretched. */
-        io.holdfast.standard.Site home;
+        Site home;
 
         long terms;
 
@@ -147,8 +148,8 @@ final class SimLog {
         return group.seedLength > 0 && durable >= group.seedLength;
     }
 
-    TailKey key(Epoch known) {
-        return new TailKey(group.fork, known, termAt(durable), durable);
+    LogTailRank key(Epoch known) {
+        return new LogTailRank(group.fork, known, termAt(durable), durable);
     }
 
     boolean holds(Entry entry, int upTo) {

@@ -58,7 +58,7 @@ final class SimMember {
     long heardLeaderAt;
 
     // The active site's leader
-    @Nullable SiteAckBook book;
+    @Nullable SiteAckTracker book;
     final long[] siteAckAt;
     int protectedAcked;
     int unprotectedAcked;

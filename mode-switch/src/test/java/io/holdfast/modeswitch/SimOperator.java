@@ -131,7 +131,7 @@ final class SimOperator {
                 striking
                         && m.state
                                 .attempt()
-                                .filter(a -> a.kind() == ChangeKind.PLANNED)
+                                .filter(a -> a.kind() == EpochChangeKind.PLANNED)
                                 .isPresent();
         if (!moves || malice.nextInt(4) != 0) {
             return false;
@@ -255,9 +255,9 @@ final class SimOperator {
         Epoch own = known;
         for (SimMember m : world.members) {
             if (m.site() == site) {
-                own = Draft.max(own, m.diskPromise);
+                own = SiteStateBuilder.max(own, m.diskPromise);
             } else {
-                known = Draft.max(known, m.diskPromise);
+                known = SiteStateBuilder.max(known, m.diskPromise);
             }
         }
         if (own.compareTo(known) > 0) {
@@ -289,7 +289,7 @@ final class SimOperator {
     /** A node names only one that answers, and stands by. */
     private boolean standsBy(String id, SimMember mover) {
         SimMember o = world.member(id);
-        SimMember judge = world.rules.has(Rule.COORDINATOR_FOLLOWS) ? mover : o;
+        SimMember judge = world.rules.has(ProtocolRule.COORDINATOR_FOLLOWS) ? mover : o;
         return o.running()
                 && new SiteEvent.Sight(id, o.state.role(), o.state.epoch())
                         .standsByIn(judge.state.epoch());
@@ -376,7 +376,7 @@ final class SimOperator {
         List<String> peers = List.copyOf(m.config.peerMembers());
         SiteEvent asked =
                 moves ? switchover(m, peers.isEmpty() ? "nobody" : peers.get(0)) : failover;
-        if (!refused(m, asked, Rules.ALL)) {
+        if (!refused(m, asked, EnabledProtocolRules.ALL)) {
             return;
         }
         world.counts.refusedCommands++;
@@ -392,8 +392,8 @@ final class SimOperator {
     }
 
     /** Whether nothing comes of it but the refusal. */
-    private static boolean refused(SimMember m, SiteEvent asked, Rules rules) {
-        Decision decision = SiteMachine.step(m.state, asked, rules);
+    private static boolean refused(SimMember m, SiteEvent asked, EnabledProtocolRules rules) {
+        SiteTransition decision = SiteStateMachine.step(m.state, asked, rules);
         return decision.state().equals(m.state)
                 && decision.effects().size() == 1
                 && decision.effects().getFirst() instanceof SiteEffect.Refuse;

@@ -4,6 +4,7 @@ import io.holdfast.modeswitch.SimLog.Entry;
 import io.holdfast.modeswitch.SimLog.Kind;
 import io.holdfast.modeswitch.SimLog.SimGroup;
 import io.holdfast.standard.Epoch;
+import io.holdfast.standard.Site;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -241,7 +242,7 @@ final class SimRaft {
     }
 
     /** The shell performs PreferSite: the lead goes to a member of that site that is level. */
-    void transfer(SimMember m, io.holdfast.standard.Site site) {
+    void transfer(SimMember m, Site site) {
         SimLog log = m.log;
         if (!m.leads || log == null || !(log.group.stretched || site == log.group.home)) {
             return;
@@ -452,7 +453,7 @@ final class SimRaft {
             o.diskPromise = m.state.epoch();
             o.diskPromisedTo = "";
             o.gate = group.fork;
-            if (!world.rules.has(Rule.READ_ADMITTED)) {
+            if (!world.rules.has(ProtocolRule.READ_ADMITTED)) {
                 world.shell.admitted(o, m.state.epoch(), m.state.lineage());
             }
             return;
@@ -480,7 +481,7 @@ final class SimRaft {
                     passive += p.site() == m.site() ? 0 : 1;
                 }
             }
-            if (Layout.passiveMayVote(world.profile.size, active, passive)) {
+            if (VoterLayout.passiveMayVote(world.profile.size, active, passive)) {
                 group.voter[o.index] = o.incarnation;
             }
         } else {

@@ -56,7 +56,7 @@ final class SimShell {
                 m.diskEpoch = e.epoch();
                 m.diskLineage = e.lineage();
             }
-            case SiteEffect.CloseAckGate e -> m.gate = Draft.max(m.gate, e.epoch());
+            case SiteEffect.CloseAckGate e -> m.gate = SiteStateBuilder.max(m.gate, e.epoch());
             case SiteEffect.OpenAckGate e -> m.gate = e.lineage();
             case SiteEffect.AskConfirmation e ->
                     toAll(m, e.members(), new SiteEvent.ConfirmAsked(m.id, e.round()));
@@ -186,11 +186,11 @@ final class SimShell {
     /** The tail with which a member takes part in a promotion; null when it has nothing whole. */
     @Nullable Read tail(SimMember m) {
         SimLog now = m.log;
-        if (now != null && !world.rules.has(Rule.READ_ADMITTED)) {
+        if (now != null && !world.rules.has(ProtocolRule.READ_ADMITTED)) {
             return read(m, now);
         }
         boolean stands = now != null && now.whole() && now.group.fork.equals(m.diskLineage);
-        if (now != null && stands && world.rules.has(Rule.STANDS_IN_LINEAGE)) {
+        if (now != null && stands && world.rules.has(ProtocolRule.STANDS_IN_LINEAGE)) {
             return read(m, now);
         }
         List<Read> whole = new ArrayList<>();
@@ -206,22 +206,25 @@ final class SimShell {
     }
 
     /** What was read of a member. */
-    record Read(SimLog log, TailKey key) {}
+    record Read(SimLog log, LogTailRank key) {}
 
     private Read read(SimMember m, SimLog log) {
         Epoch known = log.group.fork;
-        if (world.rules.has(Rule.STANDS_IN_LINEAGE)) {
+        if (world.rules.has(ProtocolRule.STANDS_IN_LINEAGE)) {
             known = log.known();
-            known = log.group.fork.equals(m.diskLineage) ? Draft.max(known, m.diskEpoch) : known;
+            known =
+                    log.group.fork.equals(m.diskLineage)
+                            ? SiteStateBuilder.max(known, m.diskEpoch)
+                            : known;
         }
         return new Read(log, log.key(known));
     }
 
     private @Nullable Read newest(List<Read> reads) {
-        if (!world.rules.has(Rule.NEWEST_LINEAGE_FIRST)) {
+        if (!world.rules.has(ProtocolRule.NEWEST_LINEAGE_FIRST)) {
             return reads.stream().max(Comparator.comparingLong(r -> r.key().index())).orElse(null);
         }
-        return TailKey.newest(reads, Read::key).orElse(null);
+        return LogTailRank.newest(reads, Read::key).orElse(null);
     }
 
     void readTails(SimMember m, ReadTailsNow read) {
@@ -341,7 +344,7 @@ final class SimShell {
             log.append(seeded);
         }
         m.seed = new Entry[0];
-        if (e.kind() == ChangeKind.PLANNED) {
+        if (e.kind() == EpochChangeKind.PLANNED) {
             world.planned(e.epoch(), e.parent());
         }
         world.checks.seeded(log, e.epoch());
@@ -382,7 +385,11 @@ final class SimShell {
         }
         Entry entry =
                 world.epochEntry(
-                        log.group, leader.leadTerm, e.epoch(), ChangeKind.PLANNED, e.coordinator());
+                        log.group,
+                        leader.leadTerm,
+                        e.epoch(),
+                        EpochChangeKind.PLANNED,
+                        e.coordinator());
         entry.handsOver = true;
         world.counts.takenBack++;
         world.trace(m, "takes the move back: %s", entry);
@@ -425,7 +432,7 @@ final class SimShell {
     private boolean takesEpoch(SimLog log, Epoch epoch) {
         Epoch last = log.epochAt(log.length);
         return (last == null || epoch.compareTo(last) > 0)
-                && (!world.rules.has(Rule.HANDOVER_DRAINED)
+                && (!world.rules.has(ProtocolRule.HANDOVER_DRAINED)
                         || (log.draining() && openJobs(log, log.length) <= 0));
     }
 
@@ -434,10 +441,10 @@ final class SimShell {
         if (log == null || !m.leads || !m.ready || !e.parent().equals(log.epochAt(log.length))) {
             return;
         }
-        if (e.kind() == ChangeKind.AUTOMATIC) {
+        if (e.kind() == EpochChangeKind.AUTOMATIC) {
             world.checks.automatic(m, log);
             world.counts.autoFailovers++;
-        } else if (e.kind() == ChangeKind.FORCED) {
+        } else if (e.kind() == EpochChangeKind.FORCED) {
             world.counts.operatorTakeovers++;
         } else {
             world.planned(e.epoch(), e.parent());
@@ -465,7 +472,7 @@ final class SimShell {
             m.log = reopened(m, epoch);
         }
         m.shapeTold = false;
-        if (!world.rules.has(Rule.ARCHIVE_DIVERGENT)) {
+        if (!world.rules.has(ProtocolRule.ARCHIVE_DIVERGENT)) {
             world.checks.dropClosed(m);
         }
     }
@@ -496,7 +503,7 @@ final class SimShell {
 
     /**
      * Of the lineage that the machine stands in, and of no other: after a crash Raft may know one that
-     * was joined, and the disk not yet say so. Looked at again and again, as by the node's GroupWatch.
+     * was joined, and the disk not yet say so. Looked at again and again, as by the node's RaftGroupMonitor.
      */
     void tellEpoch(SimMember m) {
         SimLog log = m.log;
@@ -549,7 +556,7 @@ final class SimShell {
     }
 
     void acknowledged(SimMember m, int from, Acknowledge a) {
-        SiteAckBook book = book(m);
+        SiteAckTracker book = book(m);
         SimLog log = m.log;
         if (book == null || log == null) {
             return;
@@ -568,12 +575,12 @@ final class SimShell {
         committed(m, log);
     }
 
-    private @Nullable SiteAckBook book(SimMember m) {
+    private @Nullable SiteAckTracker book(SimMember m) {
         boolean owner = m.state.role() == SiteRole.ACTIVE || m.state.role() == SiteRole.DRAINING;
         if (!m.leads || !m.ready || m.log == null || !owner) {
             return null;
         }
-        SiteAckBook book = m.book;
+        SiteAckTracker book = m.book;
         if (book == null
                 || !book.epoch().equals(m.state.epoch())
                 || !book.lineage().equals(m.log.group.uuid)) {
@@ -581,7 +588,7 @@ final class SimShell {
             Set<String> own = new TreeSet<>(c.ownMembers());
             own.remove(m.id);
             book =
-                    new SiteAckBook(
+                    new SiteAckTracker(
                             m.log.group.uuid,
                             m.state.epoch(),
                             c.peerMembers(),
@@ -599,11 +606,11 @@ final class SimShell {
         if (m.admitted || m.incarnation != admit.incarnation()) {
             return;
         }
-        Epoch promise = Draft.max(m.diskPromise, admit.epoch());
+        Epoch promise = SiteStateBuilder.max(m.diskPromise, admit.epoch());
         int answers = 0;
         for (SimMember o : world.members) {
             if (o != m && o.site() == m.site() && o.running() && world.net.bothWays(m, o)) {
-                promise = Draft.max(promise, o.diskPromise);
+                promise = SiteStateBuilder.max(promise, o.diskPromise);
                 answers++;
             }
         }
@@ -626,7 +633,7 @@ final class SimShell {
                         : active ? SiteRole.ACTIVE : SiteRole.STANDBY;
         m.diskEpoch = epoch;
         m.diskLineage = lineage;
-        m.diskPromise = Draft.max(m.diskPromise, epoch);
+        m.diskPromise = SiteStateBuilder.max(m.diskPromise, epoch);
         world.counts.readmissions++;
         world.trace(m, "is admitted in %s", epoch);
         world.start(m);
@@ -668,12 +675,12 @@ final class SimShell {
     }
 
     private int protectedUpTo(SimMember m, SimLog log) {
-        SiteAckBook book = book(m);
+        SiteAckTracker book = book(m);
         return book == null ? 0 : (int) Math.min(log.commit, book.protectedIndex());
     }
 
     private void answerClients(SimMember m, SimLog log) {
-        SiteAckBook book = book(m);
+        SiteAckTracker book = book(m);
         if (book == null) {
             return;
         }
@@ -712,7 +719,7 @@ final class SimShell {
             return;
         }
         if (m.leads && m.ready) {
-            SiteAckBook book = book(m);
+            SiteAckTracker book = book(m);
             if (book != null) {
                 watchPeer(m, log, book);
                 if (book.waitsForEntry(log.length)) {
@@ -727,7 +734,8 @@ final class SimShell {
             if (m.leads
                     && m.config.profile().isP3()
                     && m.state.role() == SiteRole.STANDBY
-                    && m.config.profile().requires() == Profile.Requires.PROTECTED_BACKUPS) {
+                    && m.config.profile().requires()
+                            == FailoverProfile.Requires.PROTECTED_BACKUPS) {
                 world.step(m, new SiteEvent.DataStanding(backupsProtected(log, log.applied)));
             }
         } else {
@@ -780,7 +788,7 @@ final class SimShell {
                                 m, new SiteEffect.AskPromises(m.config.ownMembers(), a.epoch())));
     }
 
-    private void watchPeer(SimMember m, SimLog log, SiteAckBook book) {
+    private void watchPeer(SimMember m, SimLog log, SiteAckTracker book) {
         int inTime = 0;
         for (SimMember o : world.members) {
             inTime +=

@@ -12,7 +12,7 @@ import java.util.Set;
 import java.util.TreeSet;
 
 /**
- * Sites come and go in the midst of everything else ({@link SiteChanges}). A site that was removed goes on running,
+ * Sites come and go in the midst of everything else ({@link TopologyChanges}). A site that was removed goes on running,
  * and operators go on forcing it. Does nothing in the profiles whose sites stay.
  */
 final class SimSites {
@@ -33,10 +33,10 @@ final class SimSites {
     }
 
     private final Simulation world;
-    private final Profile witnessed;
+    private final FailoverProfile witnessed;
     private final Listed first;
 
-    SimSites(Simulation world, Profile witnessed) {
+    SimSites(Simulation world, FailoverProfile witnessed) {
         this.world = world;
         this.witnessed = witnessed;
         int places = world.profile.changes() ? 1 + world.random(3) : world.profile.witness ? 3 : 2;
@@ -74,7 +74,7 @@ final class SimSites {
                 c.attemptMillis(),
                 sites.places() == 3
                         ? witnessed
-                        : Profile.p2().auto(witnessed.autoFailover(), witnessed.requires()),
+                        : FailoverProfile.p2().auto(witnessed.autoFailover(), witnessed.requires()),
                 sites.revision(),
                 Optional.of(sites.last()).filter(_ -> sites.leaving()));
     }
@@ -111,9 +111,9 @@ final class SimSites {
         boolean older = order < 0 || (order == 0 && sites.revision() < m.config.revision());
         boolean isNewer = sites.revision() > m.config.revision();
         boolean yields =
-                world.rules.has(Rule.LOST_MBR_YIELDS)
-                        && SiteChanges.hasLost(m.configEpoch, epoch, isNewer, m.diskPromise);
-        if (older && world.rules.has(Rule.SITES_NEVER_GO_BACK) && !yields) {
+                world.rules.has(ProtocolRule.LOST_MBR_YIELDS)
+                        && TopologyChanges.hasLost(m.configEpoch, epoch, isNewer, m.diskPromise);
+        if (older && world.rules.has(ProtocolRule.SITES_NEVER_GO_BACK) && !yields) {
             return;
         }
         m.configEpoch = epoch;
@@ -150,12 +150,12 @@ final class SimSites {
         }
 
         if (now.leaving()) {
-            if (isKnown(m, now, true) || !world.rules.has(Rule.KNOWN_BEFORE_REMOVAL)) {
+            if (isKnown(m, now, true) || !world.rules.has(ProtocolRule.KNOWN_BEFORE_REMOVAL)) {
                 remove(m, log, now);
             }
         } else if (Arrays.stream(world.members).anyMatch(o -> now.has(o) && !o.enrolled)) {
             if (isKnown(m, now, now.last() == Site.WITNESS)
-                    || !world.rules.has(Rule.KNOWN_BEFORE_JOIN)) {
+                    || !world.rules.has(ProtocolRule.KNOWN_BEFORE_JOIN)) {
                 enrol(m, now);
                 world.checks.drIsKnown();
             }
@@ -173,13 +173,16 @@ final class SimSites {
     }
 
     private boolean isKnown(SimMember m, Listed now, boolean otherSiteToo) {
-        Map<String, SiteChanges.Heard> heard = new HashMap<>();
+        Map<String, TopologyChanges.MemberReport> heard = new HashMap<>();
         for (SimMember o : world.members) {
             if (o.running() && o.pausedUntil <= world.now && world.net.bothWays(m, o)) {
-                heard.put(o.id, new SiteChanges.Heard(o.state.config().revision(), o.diskPromise));
+                heard.put(
+                        o.id,
+                        new TopologyChanges.MemberReport(
+                                o.state.config().revision(), o.diskPromise));
             }
         }
-        return SiteChanges.behind(m.state, now.revision(), heard, otherSiteToo).isEmpty();
+        return TopologyChanges.behind(m.state, now.revision(), heard, otherSiteToo).isEmpty();
     }
 
     private void write(SimMember m, SimLog log, Listed next) {

@@ -18,7 +18,7 @@ final class SimulateMain {
     private static final int MOST_BROKEN = 20;
 
     private final SimProfile profile;
-    private final Rules rules;
+    private final EnabledProtocolRules rules;
     private final AtomicLong next;
     private final AtomicLong done = new AtomicLong();
     private final long from;
@@ -26,7 +26,7 @@ final class SimulateMain {
     private final SimCounts counts = new SimCounts();
     private final ConcurrentSkipListMap<Long, SimViolation> broken = new ConcurrentSkipListMap<>();
 
-    private SimulateMain(SimProfile profile, Rules rules, long from, long seeds) {
+    private SimulateMain(SimProfile profile, EnabledProtocolRules rules, long from, long seeds) {
         this.profile = profile;
         this.rules = rules;
         this.from = from;
@@ -37,7 +37,7 @@ final class SimulateMain {
     /** Exit code 0: every seed held; 1: one did not; 2: usage. */
     public static void main(String[] args) throws InterruptedException {
         List<SimProfile> profiles = new ArrayList<>();
-        Rules rules = Rules.ALL;
+        EnabledProtocolRules rules = EnabledProtocolRules.ALL;
         long seeds = 10_000;
         long from = 1;
         long seed = -1;
@@ -54,7 +54,8 @@ final class SimulateMain {
                     case "--trace" -> trace = true;
                     case "--json" -> json = true;
                     case "--profile" -> profiles.add(SimProfile.of(args[++i]));
-                    case "--without" -> rules = new Rules(EnumSet.of(rule(args[++i])));
+                    case "--without" ->
+                            rules = new EnabledProtocolRules(EnumSet.of(rule(args[++i])));
                     default -> throw new IllegalArgumentException("Unknown option " + args[i]);
                 }
             }
@@ -93,18 +94,22 @@ final class SimulateMain {
         throw new IllegalArgumentException("'" + text + "' is no number above 0");
     }
 
-    private static Rule rule(String word) {
-        for (Rule rule : Rule.values()) {
+    private static ProtocolRule rule(String word) {
+        for (ProtocolRule rule : ProtocolRule.values()) {
             if (rule.name().equalsIgnoreCase(word.replace('-', '_'))) {
                 return rule;
             }
         }
         throw new IllegalArgumentException(
-                "No rule '" + word + "'; expected one of " + List.of(Rule.values()));
+                "No rule '" + word + "'; expected one of " + List.of(ProtocolRule.values()));
     }
 
     private static boolean one(
-            long seed, SimProfile profile, Rules rules, boolean trace, boolean json) {
+            long seed,
+            SimProfile profile,
+            EnabledProtocolRules rules,
+            boolean trace,
+            boolean json) {
         List<String> lines = Simulation.replay(seed, profile, rules);
         boolean held = lines.getLast().startsWith("held");
         int shownLines = trace ? lines.size() : held ? 1 : Simulation.TOLD_LINES;

@@ -17,8 +17,8 @@ import java.util.TreeSet;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Two sites, and a witness in P3, that run the production's {@link SiteMachine} and {@link
- * SiteAckBook} on a simulated network and disks; a seed is a run. The members' shells are {@link
+ * Two sites, and a witness in P3, that run the production's {@link SiteStateMachine} and {@link
+ * SiteAckTracker} on a simulated network and disks; a seed is a run. The members' shells are {@link
  * SimShell}, Raft is {@link SimRaft}, what goes wrong {@link SimOperator}, what must hold {@link
  * SimChecks}.
  *
@@ -37,7 +37,7 @@ final class Simulation {
     private static final long LIVE_MILLIS = 4_000;
 
     final SimProfile profile;
-    final Rules rules;
+    final EnabledProtocolRules rules;
     final SimMember[] members;
     final SimNetwork net;
     final SimRaft raft;
@@ -68,7 +68,7 @@ final class Simulation {
     private int stamp;
     private long rounds;
 
-    private Simulation(long seed, SimProfile profile, Rules rules, boolean traced) {
+    private Simulation(long seed, SimProfile profile, EnabledProtocolRules rules, boolean traced) {
         this.seed = seed;
         this.profile = profile;
         this.rules = rules;
@@ -77,7 +77,7 @@ final class Simulation {
         Set<String> local = names("l");
         Set<String> dr = names("d");
         int count = 2 * profile.size + (profile.witness ? 1 : 0);
-        Profile decides = decides();
+        FailoverProfile decides = decides();
         Epoch first = new Epoch(1, Site.LOCAL);
         members = new SimMember[count];
         heardAt = new long[count][count];
@@ -103,20 +103,20 @@ final class Simulation {
         init(first);
     }
 
-    private Profile decides() {
+    private FailoverProfile decides() {
         if (!profile.witness) {
-            return Profile.p2();
+            return FailoverProfile.p2();
         }
-        return new Profile(
-                Profile.Kind.P3,
+        return new FailoverProfile(
+                FailoverProfile.Kind.P3,
                 "w1",
                 100 + random.nextInt(random.nextInt(3) == 0 ? 40 : 500),
                 400,
                 270,
                 random.nextInt(8) != 0,
                 random.nextBoolean()
-                        ? Profile.Requires.METADATA
-                        : Profile.Requires.PROTECTED_BACKUPS);
+                        ? FailoverProfile.Requires.METADATA
+                        : FailoverProfile.Requires.PROTECTED_BACKUPS);
     }
 
     private Set<String> names(String prefix) {
@@ -133,7 +133,7 @@ final class Simulation {
             String id,
             Set<String> own,
             Set<String> peer,
-            Profile decides,
+            FailoverProfile decides,
             Epoch first) {
         SiteConfig config = new SiteConfig(site, id, own, peer, 300, 60, 900, decides);
         double rate = profile.witness ? 0.75 + random.nextInt(3) * 0.25 : 1;
@@ -144,7 +144,7 @@ final class Simulation {
         SimGroup group = new SimGroup(first, members.length);
         groups.put(first, group);
         openers.put(first, "init");
-        Entry opening = epochEntry(group, 0, first, ChangeKind.FIRST, "");
+        Entry opening = epochEntry(group, 0, first, EpochChangeKind.FIRST, "");
         group.seedLength = 1;
         group.stretched = members[0].config.profile().isP3();
         checks.first(first, opening);
@@ -173,7 +173,7 @@ final class Simulation {
     }
 
     /** Runs a seed. @throws SimViolation with the end of its trace, and how to replay it */
-    static SimCounts run(long seed, SimProfile profile, Rules rules) {
+    static SimCounts run(long seed, SimProfile profile, EnabledProtocolRules rules) {
         Simulation world = new Simulation(seed, profile, rules, false);
         try {
             world.run();
@@ -184,7 +184,7 @@ final class Simulation {
     }
 
     /** Runs a seed again, and returns what happened, the violation last. */
-    static List<String> replay(long seed, SimProfile profile, Rules rules) {
+    static List<String> replay(long seed, SimProfile profile, EnabledProtocolRules rules) {
         Simulation world = new Simulation(seed, profile, rules, true);
         List<String> lines = world.trace == null ? new ArrayList<>() : world.trace;
         try {
@@ -219,7 +219,7 @@ final class Simulation {
     }
 
     /** The command that replays a seed. */
-    static String command(long seed, SimProfile profile, Rules rules) {
+    static String command(long seed, SimProfile profile, EnabledProtocolRules rules) {
         return "ops/bench/simulate --profile "
                 + profile.word()
                 + " --seed "
@@ -461,10 +461,10 @@ final class Simulation {
         if (!m.config.profile().isP3()) {
             return s.mayCommand();
         }
-        if (!m.leads && rules.has(Rule.SELF_FENCE)) {
+        if (!m.leads && rules.has(ProtocolRule.SELF_FENCE)) {
             return false;
         }
-        if (!rules.has(Rule.SELF_FENCE)) {
+        if (!rules.has(ProtocolRule.SELF_FENCE)) {
             return s.role() == SiteRole.ACTIVE;
         }
         long elapsed = (long) ((now - m.tickedAt) * m.clockRate);
@@ -582,7 +582,8 @@ final class Simulation {
 
     private void obey(SimMember from, SimShell.Command command) {
         long stands =
-                agents[command.agent()].command(command.epoch(), rules.has(Rule.AGENT_REMEMBERS));
+                agents[command.agent()].command(
+                        command.epoch(), rules.has(ProtocolRule.AGENT_REMEMBERS));
         if (stands == 0) {
             counts.commandsObeyed++;
         } else {
@@ -601,7 +602,7 @@ final class Simulation {
     void step(SimMember m, SiteEvent event) {
         counts.events++;
         SiteState before = m.state;
-        Decision decision = SiteMachine.step(before, event, rules);
+        SiteTransition decision = SiteStateMachine.step(before, event, rules);
         SiteState after = decision.state();
         m.state = after;
         if (before.role() != after.role()) {
@@ -617,7 +618,7 @@ final class Simulation {
             SiteState.Attempt attempt = after.attempt().orElseThrow();
             if (before.attempt().filter(a -> a.epoch().equals(attempt.epoch())).isEmpty()) {
                 m.attemptSince = now;
-                if (attempt.kind() == ChangeKind.FORCED) {
+                if (attempt.kind() == EpochChangeKind.FORCED) {
                     boolean forks = attempt.stage() == SiteState.Stage.PROMISES;
                     // One that began again above what it read is still the operator's.
                     boolean again = before.attempt().filter(checks::answeredFor).isPresent();
@@ -723,7 +724,7 @@ final class Simulation {
     }
 
     Entry epochEntry(
-            SimGroup group, long term, Epoch epoch, ChangeKind change, String coordinator) {
+            SimGroup group, long term, Epoch epoch, EpochChangeKind change, String coordinator) {
         Entry entry = entry(Kind.EPOCH, group, term);
         entry.epoch = epoch;
         entry.change = change;

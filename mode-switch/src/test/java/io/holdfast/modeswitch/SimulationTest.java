@@ -28,7 +28,7 @@ class SimulationTest {
     private static SimCounts run(SimProfile profile, long from, long seeds) {
         SimCounts all = new SimCounts();
         for (long seed = from; seed < from + seeds; seed++) {
-            all.add(Simulation.run(seed, profile, Rules.ALL));
+            all.add(Simulation.run(seed, profile, EnabledProtocolRules.ALL));
         }
         System.out.println(profile.word() + " seeds " + from + "+" + seeds + ": " + all);
         return all;
@@ -97,14 +97,16 @@ class SimulationTest {
     @ParameterizedTest
     @ValueSource(longs = {321_558, 376_354})
     void aCrashOnTheWayBackFromAForkIsNoEnd(long seed) {
-        assertThat(Simulation.run(seed, SimProfile.P3, Rules.ALL).seeds).isEqualTo(1);
+        assertThat(Simulation.run(seed, SimProfile.P3, EnabledProtocolRules.ALL).seeds)
+                .isEqualTo(1);
     }
 
     /** DR takes a move back and dies; local goes on in a lower epoch; then a site is removed. */
     @ParameterizedTest
     @ValueSource(longs = {107_132, 403_235, 480_693})
     void anMbrOfAnEpochThatHasLostIsReplaced(long seed) {
-        assertThat(Simulation.run(seed, SimProfile.SITES_SMALL, Rules.ALL).seeds).isEqualTo(1);
+        assertThat(Simulation.run(seed, SimProfile.SITES_SMALL, EnabledProtocolRules.ALL).seeds)
+                .isEqualTo(1);
     }
 
     @ParameterizedTest(name = "{2}")
@@ -119,19 +121,23 @@ class SimulationTest {
         "SITES, 758726, the old lineage truncates what only its fork has acknowledged"
     })
     void whatAMillionSeedsHaveFoundHolds(SimProfile profile, long seed, String what) {
-        assertThat(Simulation.run(seed, profile, Rules.ALL).seeds).as(what).isEqualTo(1);
+        assertThat(Simulation.run(seed, profile, EnabledProtocolRules.ALL).seeds)
+                .as(what)
+                .isEqualTo(1);
     }
 
     /** Both came back from a failed fork to the lineage that had gone on, and were promoted again. */
     @Test
     void aLineageThatWentOnIsNewerThanAForkThatFailed() {
-        assertThat(Simulation.run(623_128, SimProfile.P3, Rules.ALL).seeds).isEqualTo(1);
+        assertThat(Simulation.run(623_128, SimProfile.P3, EnabledProtocolRules.ALL).seeds)
+                .isEqualTo(1);
     }
 
     /** A member has granted, and its storage is lost before the epoch that it granted is active. */
     @Test
     void aPromiseCountsThoughItsStorageIsLostSince() {
-        assertThat(Simulation.run(640_636, SimProfile.P2, Rules.ALL).seeds).isEqualTo(1);
+        assertThat(Simulation.run(640_636, SimProfile.P2, EnabledProtocolRules.ALL).seeds)
+                .isEqualTo(1);
     }
 
     /**
@@ -143,7 +149,7 @@ class SimulationTest {
     void aPlannedMoveEndsByItselfWhoeverCrashes(SimProfile profile) {
         long struck = 0;
         for (long seed = 1; seed <= 400; seed++) {
-            struck += Simulation.run(seed, profile, Rules.ALL).strikes;
+            struck += Simulation.run(seed, profile, EnabledProtocolRules.ALL).strikes;
         }
         assertThat(struck).isGreaterThan(5);
     }
@@ -151,7 +157,8 @@ class SimulationTest {
     /** What a failing seed prints: the violation, how it came to it, and the command that shows all. */
     @Test
     void aViolationEndsWithItsTraceAndTheCommand() {
-        Rules rules = new Rules(EnumSet.of(Rule.CONFIRM_ASKS_OWN));
+        EnabledProtocolRules rules =
+                new EnabledProtocolRules(EnumSet.of(ProtocolRule.CONFIRM_ASKS_OWN));
         long seed = 448;
         SimViolation broken =
                 catchThrowableOfType(
@@ -182,8 +189,8 @@ class SimulationTest {
     @Test
     void aSeedIsARun() {
         for (SimProfile profile : SimProfile.values()) {
-            assertThat(Simulation.replay(7, profile, Rules.ALL))
-                    .isEqualTo(Simulation.replay(7, profile, Rules.ALL));
+            assertThat(Simulation.replay(7, profile, EnabledProtocolRules.ALL))
+                    .isEqualTo(Simulation.replay(7, profile, EnabledProtocolRules.ALL));
         }
     }
 }

@@ -3,9 +3,9 @@ package io.holdfast.portal;
 import io.holdfast.node.api.AccountView;
 import io.holdfast.node.api.ApiException;
 import io.holdfast.node.api.PortalApi;
-import io.holdfast.web.page.Denied;
-import io.holdfast.web.page.Open;
-import io.holdfast.web.page.Pages;
+import io.holdfast.web.page.PageController;
+import io.holdfast.web.page.PublicRoute;
+import io.holdfast.web.page.SignInDenied;
 import io.holdfast.web.page.SignInForms;
 import io.micronaut.http.HttpResponse;
 import io.micronaut.http.HttpStatus;
@@ -17,7 +17,7 @@ import java.util.function.Function;
 import java.util.function.Supplier;
 
 /** Signing in and out, and the own account. A node judges all that is typed here. */
-@Pages
+@PageController
 public class SignInPages {
     /** As long as browsers keep any cookie. */
     private static final Duration KNOWN = Duration.ofDays(400);
@@ -33,7 +33,7 @@ public class SignInPages {
      */
     public record Form(String subject, String error) {}
 
-    private static PortalApi.Typed typed(Stay stay) {
+    private static PortalApi.Typed typed(PortalRequest stay) {
         try {
             return new PortalApi.Typed(
                     stay.field("name"),
@@ -41,8 +41,8 @@ public class SignInPages {
                     SignInForms.chosen(stay),
                     stay.field("code"),
                     stay.field("pass") + stay.field("ticket"),
-                    SignInForms.cookie(stay.request(), Stay.BROWSER));
-        } catch (Denied e) {
+                    SignInForms.cookie(stay.request(), PortalRequest.BROWSER));
+        } catch (SignInDenied e) {
             throw ApiException.forbidden(e.getMessage(), "");
         }
     }
@@ -61,46 +61,48 @@ public class SignInPages {
     }
 
     private static HttpResponse<?> enter(
-            Stay stay, PortalApi.Entry entry, MutableHttpResponse<?> onward) {
+            PortalRequest stay, PortalApi.Entry entry, MutableHttpResponse<?> onward) {
         return entry.session().isEmpty()
                 ? stay.page("code", new Form(entry.ticket(), ""))
-                : onward.cookie(SignInForms.cookie(Stay.SESSION, entry.session()))
-                        .cookie(SignInForms.cookie(Stay.BROWSER, entry.browser()).maxAge(KNOWN));
+                : onward.cookie(SignInForms.cookie(PortalRequest.SESSION, entry.session()))
+                        .cookie(
+                                SignInForms.cookie(PortalRequest.BROWSER, entry.browser())
+                                        .maxAge(KNOWN));
     }
 
-    private static MutableHttpResponse<?> form(Stay stay, String error) {
+    private static MutableHttpResponse<?> form(PortalRequest stay, String error) {
         return stay.page("login", new Form("", error));
     }
 
-    @Open
+    @PublicRoute
     @Get("/login")
-    HttpResponse<?> show(Stay stay) {
+    HttpResponse<?> show(PortalRequest stay) {
         return stay.isSignedIn() ? stay.go(stay.field("back")) : form(stay, "");
     }
 
-    @Open
+    @PublicRoute
     @Post("/login")
-    HttpResponse<?> password(Stay stay) {
+    HttpResponse<?> password(PortalRequest stay) {
         return attempt(
                 () -> enter(stay, stay.desk().password(typed(stay)), stay.go(stay.field("back"))),
                 error -> form(stay, error));
     }
 
-    @Open
+    @PublicRoute
     @Post("/login/code")
-    HttpResponse<?> code(Stay stay) {
+    HttpResponse<?> code(PortalRequest stay) {
         return attempt(
                 () -> enter(stay, stay.desk().code(typed(stay)), stay.go(stay.field("back"))),
                 error -> stay.page("code", new Form(stay.field("ticket"), error)));
     }
 
-    @Open
+    @PublicRoute
     @Get("/login/first")
-    HttpResponse<?> link(Stay stay) {
+    HttpResponse<?> link(PortalRequest stay) {
         return first(stay, "");
     }
 
-    private static MutableHttpResponse<?> first(Stay stay, String error) {
+    private static MutableHttpResponse<?> first(PortalRequest stay, String error) {
         try {
             var link = new PortalApi.Typed("", "", "", "", stay.field("pass"), "");
             return stay.page("first", new Form(stay.desk().invited(link).name(), error));
@@ -115,9 +117,9 @@ public class SignInPages {
         }
     }
 
-    @Open
+    @PublicRoute
     @Post("/login/first")
-    HttpResponse<?> choose(Stay stay) {
+    HttpResponse<?> choose(PortalRequest stay) {
         return attempt(
                 () ->
                         enter(
@@ -127,9 +129,9 @@ public class SignInPages {
                 error -> first(stay, error));
     }
 
-    @Open
+    @PublicRoute
     @Get("/login/sso")
-    HttpResponse<?> leave(Stay stay) {
+    HttpResponse<?> leave(PortalRequest stay) {
         var trip =
                 new PortalApi.Trip(
                         "https://" + stay.request().getHeaders().get("Host"),
@@ -147,9 +149,9 @@ public class SignInPages {
                 error -> form(stay, error));
     }
 
-    @Open
+    @PublicRoute
     @Get(PortalApi.Trip.WAY_BACK)
-    HttpResponse<?> arrive(Stay stay) {
+    HttpResponse<?> arrive(PortalRequest stay) {
         var trip =
                 new PortalApi.Trip(
                         "",
@@ -169,27 +171,27 @@ public class SignInPages {
     }
 
     @Post("/logout")
-    HttpResponse<?> out(Stay stay) {
+    HttpResponse<?> out(PortalRequest stay) {
         var _ = stay.desk().signOut();
         return stay.done("/login", "You are signed out")
-                .cookie(SignInForms.cookie(Stay.SESSION, "").maxAge(0));
+                .cookie(SignInForms.cookie(PortalRequest.SESSION, "").maxAge(0));
     }
 
     @Get("/account")
-    HttpResponse<?> account(Stay stay) {
+    HttpResponse<?> account(PortalRequest stay) {
         return own(stay, "");
     }
 
-    private static MutableHttpResponse<?> own(Stay stay, String error) {
+    private static MutableHttpResponse<?> own(PortalRequest stay, String error) {
         return stay.page("account", new Form("", error));
     }
 
-    private static HttpResponse<?> changed(Stay stay, String what, PortalApi.Entry entry) {
+    private static HttpResponse<?> changed(PortalRequest stay, String what, PortalApi.Entry entry) {
         return enter(stay, entry, stay.done("/account", what + " Your other sessions have ended."));
     }
 
     @Post("/account/password")
-    HttpResponse<?> changePassword(Stay stay) {
+    HttpResponse<?> changePassword(PortalRequest stay) {
         return attempt(
                 () ->
                         changed(
@@ -200,23 +202,23 @@ public class SignInPages {
     }
 
     @Get("/account/factor")
-    HttpResponse<?> factor(Stay stay) {
+    HttpResponse<?> factor(PortalRequest stay) {
         return stay.self().way() == AccountView.Way.PASSWORD ? scan(stay, "") : stay.go("/account");
     }
 
-    private static MutableHttpResponse<?> scan(Stay stay, String error) {
+    private static MutableHttpResponse<?> scan(PortalRequest stay, String error) {
         return stay.page("factor", new SignInForms.Scan(stay.desk().draft(typed(stay)), error));
     }
 
     @Post("/account/factor")
-    HttpResponse<?> addFactor(Stay stay) {
+    HttpResponse<?> addFactor(PortalRequest stay) {
         return attempt(
                 () -> changed(stay, "The second factor is on.", stay.desk().addFactor(typed(stay))),
                 error -> scan(stay, error));
     }
 
     @Post("/account/factor/off")
-    HttpResponse<?> removeFactor(Stay stay) {
+    HttpResponse<?> removeFactor(PortalRequest stay) {
         return attempt(
                 () ->
                         changed(

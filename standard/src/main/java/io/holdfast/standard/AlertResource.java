@@ -251,14 +251,14 @@ public record AlertResource(
                     "tls", "none", 0, "starttls or implicit: no password is sent in clear");
         }
         List<String> to =
-                MailAddresses.split(info.text("to")).stream()
+                MailAddressParser.split(info.text("to")).stream()
                         .map(one -> info.parse("to", one, AlertResource::address))
                         .toList();
         if (to.isEmpty() || to.size() > MOST_READERS) {
             throw info.refuse(
                     "to", to.size() + " addresses", 0, "at least 1 and at most " + MOST_READERS);
         }
-        String from = String.join(", ", MailAddresses.split(info.text("from")));
+        String from = String.join(", ", MailAddressParser.split(info.text("from")));
         return new Mail(
                 to,
                 info.parse("from", from, AlertResource::address),

@@ -133,7 +133,7 @@ public record BackupRules(
     }
 
     private static boolean truth(ResourceInfo info, String key) {
-        return info.parse(key, info.optional(key).orElse("false"), Booleans::parse);
+        return info.parse(key, info.optional(key).orElse("false"), BooleanParser::parse);
     }
 
     void write(Map<String, String> info) {

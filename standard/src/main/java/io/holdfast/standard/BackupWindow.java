@@ -15,11 +15,11 @@ import java.util.stream.Stream;
 public record BackupWindow(LocalTime opens, LocalTime closes) {
     /** Reads two times of day with a dash or "to" between them. @throws FormatException for anything else */
     public static BackupWindow parse(String text) {
-        String[] ends = Typed.trim(text).split("[-–—−]| to ", -1);
+        String[] ends = ParserSupport.trim(text).split("[-–—−]| to ", -1);
         // In "9-5pm", the 9 could be in either half of the day.
         if (ends.length == 2 && hasAmOrPm(ends[0]) == hasAmOrPm(ends[1])) {
-            LocalTime opens = Times.timeOfDay(ends[0]);
-            LocalTime closes = Times.timeOfDay(ends[1]);
+            LocalTime opens = TimeParser.timeOfDay(ends[0]);
+            LocalTime closes = TimeParser.timeOfDay(ends[1]);
             if (Stream.of(opens, closes)
                     .allMatch(time -> time.equals(time.truncatedTo(ChronoUnit.MINUTES)))) {
                 return new BackupWindow(opens, closes);

@@ -7,7 +7,7 @@ import java.util.regex.Pattern;
 /** A number of bytes as people write it: {@code 500MB}, {@code 1.5 tb}, {@code 64KiB}. */
 public final class ByteSize {
     private static final Pattern SIZE =
-            Pattern.compile("(?i)(" + Typed.NUMBER + ") ?(?:([kmgtp])(i?))?(?:b|bytes?)?");
+            Pattern.compile("(?i)(" + ParserSupport.NUMBER + ") ?(?:([kmgtp])(i?))?(?:b|bytes?)?");
     private static final Pattern BITS = Pattern.compile("(.*?)(?:(?i:bits?(?:/s|/sec)?)|bps)");
     private static final BigDecimal LARGEST = BigDecimal.TEN.pow(15);
     private static final String UNITS = "KMGT";
@@ -16,12 +16,12 @@ public final class ByteSize {
 
     /** Reads one, of 1 byte to 1,000 TB. @throws FormatException for anything else */
     public static long parse(String text) {
-        return bytes(text, Typed.trim(text), 1);
+        return bytes(text, ParserSupport.trim(text), 1);
     }
 
     /** Reads bytes per second: {@code 20MB}, {@code 20 MB/s}, {@code 100Mbit}, {@code 1 Gbps}. */
     public static long parseRate(String text) {
-        String rate = Typed.trim(text);
+        String rate = ParserSupport.trim(text);
         Matcher bits = BITS.matcher(rate);
         if (bits.matches()) {
             return bytes(text, bits.group(1), Byte.SIZE);
@@ -37,7 +37,7 @@ public final class ByteSize {
     private static long bytes(String text, String size, int unitsPerByte) {
         Matcher form = SIZE.matcher(size);
         if (form.matches()) {
-            BigDecimal value = Typed.number(form.group(1));
+            BigDecimal value = ParserSupport.number(form.group(1));
             if (form.group(2) != null) {
                 int power = 1 + "kmgtp".indexOf(Letters.lower(form.group(2)));
                 value =

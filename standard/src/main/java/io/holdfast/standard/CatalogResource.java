@@ -26,7 +26,10 @@ public record CatalogResource(String name, Endpoint address, boolean combined) {
         return new CatalogResource(
                 resource.name(),
                 info.parse("address", Endpoint::parse),
-                info.parse("combined", info.optional("combined").orElse("false"), Booleans::parse));
+                info.parse(
+                        "combined",
+                        info.optional("combined").orElse("false"),
+                        BooleanParser::parse));
     }
 
     /** The resource of this view. */

@@ -295,7 +295,7 @@ public record ClientResource(
                 info.text("domainKey"),
                 info.text("group"),
                 resource.catalog(),
-                info.parse(RETIRED, info.optional(RETIRED).orElse("false"), Booleans::parse),
+                info.parse(RETIRED, info.optional(RETIRED).orElse("false"), BooleanParser::parse),
                 BackupRules.of(info),
                 info.optional(TagRule.FIELD));
     }

@@ -63,7 +63,7 @@ public final class CronSchedule {
      */
     public static CronSchedule parse(String text) {
         if (text.contains(":") && text.matches("(?i)[0-9]{1,2}:[0-9]{2}( ?[ap]m)?")) {
-            LocalTime time = Times.timeOfDay(text);
+            LocalTime time = TimeParser.timeOfDay(text);
             return parse(time.getMinute() + " " + time.getHour() + " * * *");
         }
         String expanded = expanded(text);

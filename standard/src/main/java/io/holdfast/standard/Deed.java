@@ -3,7 +3,7 @@ package io.holdfast.standard;
 import java.util.Locale;
 
 /**
- * Who did what to which thing, and with what result: what the audit log is told. Each text is cut to one short line, so a
+ * An audit event: who did what to which thing, and with what result. Each text is cut to one short line, so a
  * stranger's words may be passed as they came. Never pass a secret.
  *
  * @param who the name that a certificate or a log-in has proved; of a refused log-in, the account that was tried

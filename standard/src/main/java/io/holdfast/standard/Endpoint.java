@@ -18,7 +18,7 @@ public record Endpoint(String host, OptionalInt port) {
 
     /** Checks that the host is canonical and the port in range. */
     public Endpoint {
-        String canonical = Hosts.canonical(host, WHAT, host, 0);
+        String canonical = HostNames.canonical(host, WHAT, host, 0);
         if (!canonical.equals(host)) {
             throw new FormatException(WHAT, host, 0, "the canonical form " + canonical);
         }
@@ -70,12 +70,12 @@ public record Endpoint(String host, OptionalInt port) {
                 throw new FormatException(what, text, hostTo, "':' and a port after ']'");
             }
             portColon = hostTo < to ? hostTo : -1;
-            host = Hosts.canonical(host, what, text, from + 1);
+            host = HostNames.canonical(host, what, text, from + 1);
         } else {
             int colon = text.indexOf(':', from);
             portColon = colon >= 0 && colon < to ? colon : -1;
             hostTo = portColon >= 0 ? portColon : to;
-            host = Hosts.canonical(text.substring(from, hostTo), what, text, from);
+            host = HostNames.canonical(text.substring(from, hostTo), what, text, from);
         }
         if (portColon < 0) {
             return ofHost(host);
@@ -107,8 +107,8 @@ public record Endpoint(String host, OptionalInt port) {
             return Optional.empty();
         }
         try {
-            if (Hosts.isIpv6(text)) {
-                return Optional.of(ofHost(Hosts.canonical(text, WHAT, text, 0)));
+            if (HostNames.isIpv6(text)) {
+                return Optional.of(ofHost(HostNames.canonical(text, WHAT, text, 0)));
             }
             Endpoint endpoint = parse(text);
             return endpoint.isAddress() ? Optional.of(endpoint) : Optional.empty();
@@ -119,7 +119,7 @@ public record Endpoint(String host, OptionalInt port) {
 
     /** Whether the host is an IP address rather than a name. */
     public boolean isAddress() {
-        return host.indexOf(':') >= 0 || Hosts.isIpv4(host);
+        return host.indexOf(':') >= 0 || HostNames.isIpv4(host);
     }
 
     /** This host, any port. */

@@ -214,7 +214,7 @@ public record Identifier(Endpoint endpoint, String method, List<Param> params, S
                 last = i;
             } else if (c == '[') {
                 int close = text.indexOf(']', i, Math.min(to, i + MOST_BRACKETED_CHARS));
-                if (close > 0 && Hosts.isIpv6(text.substring(i + 1, close))) {
+                if (close > 0 && HostNames.isIpv6(text.substring(i + 1, close))) {
                     i = close;
                 }
             }
@@ -243,7 +243,7 @@ public record Identifier(Endpoint endpoint, String method, List<Param> params, S
         if (from == to) {
             throw new FormatException(WHAT, text, from, "a parameter that is not empty");
         }
-        if (Hosts.isIpv6(text.substring(from, to))) {
+        if (HostNames.isIpv6(text.substring(from, to))) {
             throw new FormatException(WHAT, text, from, "brackets around the IPv6 address");
         }
         int colon = text.indexOf(':', from, to);
@@ -352,13 +352,13 @@ public record Identifier(Endpoint endpoint, String method, List<Param> params, S
                 String raw = escape(value, PARAM_RESERVED);
                 int colon = raw.indexOf(':');
                 boolean misread =
-                        Hosts.isIpv6(raw)
+                        HostNames.isIpv6(raw)
                                 || (colon > 0 && KEY.matcher(raw.substring(0, colon)).matches());
                 yield misread ? escape(value, ":" + PARAM_RESERVED) : raw;
             }
             case Param.KeyValue(String key, String value) -> {
                 String raw = key + ":" + escape(value, PARAM_RESERVED);
-                yield Hosts.isIpv6(raw) ? key + ":" + escape(value, ":" + PARAM_RESERVED) : raw;
+                yield HostNames.isIpv6(raw) ? key + ":" + escape(value, ":" + PARAM_RESERVED) : raw;
             }
         };
     }

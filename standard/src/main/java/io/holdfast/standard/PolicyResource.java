@@ -225,7 +225,7 @@ public record PolicyResource(
                 info.optional(RETENTION_DR)
                         .map(text -> info.parse(RETENTION_DR, text, Retention::parse)),
                 info.optional(DR_MAY_EXPIRE_FIRST)
-                        .map(text -> info.parse(DR_MAY_EXPIRE_FIRST, text, Booleans::parse))
+                        .map(text -> info.parse(DR_MAY_EXPIRE_FIRST, text, BooleanParser::parse))
                         .orElse(false),
                 info.parse("greenAt", GreenAt::ofWord),
                 info.optional(LOCK)
@@ -245,7 +245,8 @@ public record PolicyResource(
 
     /** A number without its unit would stop all backups. */
     private static long quota(String text) {
-        long bytes = Typed.trim(text).equalsIgnoreCase(NONE) ? NO_QUOTA : ByteSize.parse(text);
+        long bytes =
+                ParserSupport.trim(text).equalsIgnoreCase(NONE) ? NO_QUOTA : ByteSize.parse(text);
         if (bytes < 1_000_000) {
             throw new FormatException(
                     QUOTA, text, 0, "at least 1MB; a size with its unit, such as 500GB; or none");
@@ -258,7 +259,7 @@ public record PolicyResource(
     }
 
     private static int percent(String text) {
-        String number = Typed.trim(text).replaceFirst(" ?%$", "");
+        String number = ParserSupport.trim(text).replaceFirst(" ?%$", "");
         if (!number.matches("100|[1-9][0-9]?")) {
             throw new FormatException("percentage", text, 0, "1 to 100");
         }

@@ -44,7 +44,7 @@ public record ReplicationResource(Endpoint local, Endpoint remote) {
     }
 
     private static String host(String text) {
-        return Hosts.canonical(text, "host", text, 0);
+        return HostNames.canonical(text, "host", text, 0);
     }
 
     private static String text(String host) {

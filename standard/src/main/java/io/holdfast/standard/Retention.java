@@ -94,12 +94,12 @@ public record Retention(
 
     /** Reads the text form. @throws FormatException naming the clause */
     public static Retention parse(String text) {
-        if (Typed.trim(text).equalsIgnoreCase("forever")) {
+        if (ParserSupport.trim(text).equalsIgnoreCase("forever")) {
             return FOREVER;
         }
         Optional<Duration> keepFor = Optional.empty();
         int[] counts = new int[WORDS.size()];
-        for (String part : SEPARATOR.split(Typed.trim(text), -1)) {
+        for (String part : SEPARATOR.split(ParserSupport.trim(text), -1)) {
             String clause = part.strip();
             Matcher counted = COUNTED.matcher(Letters.lower(clause));
             if (!counted.matches()) {
@@ -133,7 +133,7 @@ public record Retention(
     private static Duration duration(String clause) {
         Duration duration;
         try {
-            duration = Durations.parseRetention(clause);
+            duration = DurationParser.parseRetention(clause);
         } catch (FormatException e) {
             throw refuse(clause, FORM + "; as the duration, " + e.expected());
         }

@@ -105,7 +105,7 @@ public record ScheduleResource(
                                 ? info.optional("cron").orElse("@daily")
                                 : info.text("cron"),
                         CronSchedule::parse),
-                info.parse("zone", info.optional("zone").orElse("UTC"), Zones::parse),
+                info.parse("zone", info.optional("zone").orElse("UTC"), TimeZoneParser::parse),
                 info.parse(
                         "level",
                         info.optional("level").orElse("incremental"),

@@ -9,9 +9,9 @@ public final class TimeSpan {
 
     private TimeSpan() {}
 
-    /** Reads any form of {@link Durations}; throws a {@link FormatException} if the value has no stored form. */
+    /** Reads any form of {@link DurationParser}; throws a {@link FormatException} if the value has no stored form. */
     public static Duration parse(String text) {
-        Duration duration = Durations.parse(text);
+        Duration duration = DurationParser.parse(text);
         if (duration.toNanosPart() != 0 || !isStoredForm(of(duration))) {
             throw new FormatException(
                     "duration", text, 0, "at most 99999 whole seconds, minutes, hours or days");

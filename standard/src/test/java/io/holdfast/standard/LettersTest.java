@@ -19,7 +19,7 @@ class LettersTest {
 
     @Test
     void andIsNoHost() {
-        assertThatThrownBy(() -> Hosts.canonical(WORD, "host", "", 0))
+        assertThatThrownBy(() -> HostNames.canonical(WORD, "host", "", 0))
                 .hasMessageContaining("1 to 253 characters");
     }
 }

@@ -40,7 +40,7 @@ public interface ClusterBackend extends AutoCloseable {
      * @param exit its exit code
      * @param log what it wrote until then
      */
-    record Ending(int exit, Path log) {}
+    record ProgramExit(int exit, Path log) {}
 
     /** A new machine on the network, its program not started. */
     void add(Machine machine) throws IOException;
@@ -111,7 +111,7 @@ public interface ClusterBackend extends AutoCloseable {
     boolean isAlive(String machine);
 
     /** How often and how a program has ended by itself, oldest first. */
-    List<Ending> endings(String machine);
+    List<ProgramExit> endings(String machine);
 
     /** A program at the operator's desk, which reaches every machine whatever is cut. */
     Process atDesk(List<String> command) throws IOException;

@@ -1,6 +1,6 @@
 package io.holdfast.chaos.cluster;
 
-import io.holdfast.chaos.fault.Signals;
+import io.holdfast.chaos.fault.ProcessSignals;
 import java.io.File;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
@@ -121,7 +121,7 @@ public final class ClusterProcesses implements AutoCloseable {
         for (String name : names) {
             Process process = get(name).process();
             if (process.isAlive()) {
-                Signals.kill(process.pid());
+                ProcessSignals.kill(process.pid());
             }
         }
         for (String name : names) {
@@ -143,14 +143,14 @@ public final class ClusterProcesses implements AutoCloseable {
     /** SIGSTOP. */
     public void pause(List<String> names) throws IOException {
         for (String name : names) {
-            Signals.pause(get(name).process().pid());
+            ProcessSignals.pause(get(name).process().pid());
         }
     }
 
     /** SIGCONT. */
     public void resume(List<String> names) throws IOException {
         for (String name : names) {
-            Signals.resume(get(name).process().pid());
+            ProcessSignals.resume(get(name).process().pid());
         }
     }
 

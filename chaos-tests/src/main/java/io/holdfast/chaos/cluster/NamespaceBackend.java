@@ -29,14 +29,14 @@ public final class NamespaceBackend implements ClusterBackend {
     /** A machine and what is wanted of it. */
     private static final class Host {
         final Machine machine;
-        final List<Ending> endings = new ArrayList<>();
+        final List<ProgramExit> endings = new ArrayList<>();
         boolean wanted;
-        final Disk disk;
+        final MachineDisk disk;
         @Nullable ClockShift clock;
 
         Host(Machine machine) {
             this.machine = machine;
-            this.disk = new Disk(machine.disk());
+            this.disk = new MachineDisk(machine.disk());
         }
     }
 
@@ -132,7 +132,7 @@ public final class NamespaceBackend implements ClusterBackend {
                 if (closed || !host.wanted || isSucceeded(running)) {
                     return;
                 }
-                host.endings.add(new Ending(exit, running.log()));
+                host.endings.add(new ProgramExit(exit, running.log()));
             }
             Thread.sleep(RESTART_MILLIS);
             synchronized (this) {
@@ -220,7 +220,7 @@ public final class NamespaceBackend implements ClusterBackend {
     }
 
     @Override
-    public synchronized List<Ending> endings(String machine) {
+    public synchronized List<ProgramExit> endings(String machine) {
         return List.copyOf(host(machine).endings);
     }
 

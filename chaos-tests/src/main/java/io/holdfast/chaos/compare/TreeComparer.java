@@ -1,6 +1,6 @@
 package io.holdfast.chaos.compare;
 
-import io.holdfast.chaos.compare.Difference.Kind;
+import io.holdfast.chaos.compare.TreeDifference.Kind;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.SortedMap;
@@ -38,7 +38,7 @@ public final class TreeComparer {
      * @param notCompared for each kind of thing that was not compared: what, how often, why
      */
     public record Report(
-            long paths, long bytes, List<Difference> differences, List<String> notCompared) {
+            long paths, long bytes, List<TreeDifference> differences, List<String> notCompared) {
         /** Copies the lists. */
         public Report {
             differences = List.copyOf(differences);
@@ -53,7 +53,7 @@ public final class TreeComparer {
 
     /** Compares the tree that there should be with the tree that there is. */
     public Report compare(TreeDigest expected, TreeDigest actual) {
-        List<Difference> found = new ArrayList<>();
+        List<TreeDifference> found = new ArrayList<>();
         SortedMap<String, Long> skipped = new TreeMap<>();
         TreeSet<String> paths = new TreeSet<>(expected.entries().keySet());
         paths.addAll(actual.entries().keySet());
@@ -61,9 +61,9 @@ public final class TreeComparer {
             TreeEntry left = expected.entries().get(path);
             TreeEntry right = actual.entries().get(path);
             if (right == null && left != null) {
-                found.add(new Difference(path, Kind.MISSING, word(left), "nothing"));
+                found.add(new TreeDifference(path, Kind.MISSING, word(left), "nothing"));
             } else if (left == null && right != null) {
-                found.add(new Difference(path, Kind.EXTRA, "nothing", word(right)));
+                found.add(new TreeDifference(path, Kind.EXTRA, "nothing", word(right)));
             } else if (left != null && right != null) {
                 compare(path, left, right, found, skipped);
             }
@@ -77,7 +77,7 @@ public final class TreeComparer {
             String path,
             TreeEntry left,
             TreeEntry right,
-            List<Difference> found,
+            List<TreeDifference> found,
             SortedMap<String, Long> skipped) {
         Collector differ = new Collector(path, found);
         if (left.type() != right.type()) {
@@ -164,10 +164,10 @@ public final class TreeComparer {
         return mine;
     }
 
-    private record Collector(String path, List<Difference> found) {
+    private record Collector(String path, List<TreeDifference> found) {
         void when(boolean differs, Kind kind, String expected, String actual) {
             if (differs) {
-                found.add(new Difference(path, kind, expected, actual));
+                found.add(new TreeDifference(path, kind, expected, actual));
             }
         }
     }

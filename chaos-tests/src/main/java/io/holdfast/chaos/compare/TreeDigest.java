@@ -70,12 +70,12 @@ public record TreeDigest(SortedMap<String, TreeEntry> entries) {
         }
         int threads = Math.max(2, Runtime.getRuntime().availableProcessors());
         try (ExecutorService pool = Executors.newFixedThreadPool(threads)) {
-            return new Camera(absolute, pool).photograph();
+            return new TreeScan(absolute, pool).photograph();
         }
     }
 
     /** One photograph being taken: the walk is one thread, digests are many. */
-    private static final class Camera {
+    private static final class TreeScan {
         private final Path root;
         private final byte[] rootBytes;
         private final ExecutorService pool;
@@ -85,9 +85,9 @@ public record TreeDigest(SortedMap<String, TreeEntry> entries) {
 
         private record Inode(long device, long number) {}
 
-        Camera(Path root, ExecutorService pool) {
+        TreeScan(Path root, ExecutorService pool) {
             this.root = root;
-            this.rootBytes = PathKey.bytes(root);
+            this.rootBytes = RawFileNames.bytes(root);
             this.pool = pool;
         }
 
@@ -101,7 +101,7 @@ public record TreeDigest(SortedMap<String, TreeEntry> entries) {
                         look(child, folders);
                     }
                 } catch (IOException | java.nio.file.DirectoryIteratorException e) {
-                    String key = PathKey.key(rootBytes, PathKey.bytes(folder));
+                    String key = RawFileNames.key(rootBytes, RawFileNames.bytes(folder));
                     entries.put(key, unread(entries.get(key), e));
                 }
             }
@@ -113,8 +113,8 @@ public record TreeDigest(SortedMap<String, TreeEntry> entries) {
         }
 
         private void look(Path path, Deque<Path> folders) throws IOException {
-            byte[] bytes = PathKey.bytes(path);
-            String key = PathKey.key(rootBytes, bytes);
+            byte[] bytes = RawFileNames.bytes(path);
+            String key = RawFileNames.key(rootBytes, bytes);
             Map<String, Object> attributes;
             try {
                 attributes = Files.readAttributes(path, "unix:*", LinkOption.NOFOLLOW_LINKS);
@@ -182,13 +182,13 @@ public record TreeDigest(SortedMap<String, TreeEntry> entries) {
             String shown = target.toString();
             if (shown.indexOf('\ufffd') < 0) {
                 byte[] utf8 = shown.getBytes(java.nio.charset.StandardCharsets.UTF_8);
-                return PathKey.printable(utf8, 0, utf8.length);
+                return RawFileNames.printable(utf8, 0, utf8.length);
             }
             // Bytes that are no text: only the URI form still has them all. A relative target is
             // made absolute against a folder whose name is known.
-            byte[] absolute = PathKey.bytes(Path.of("/").resolve(target));
+            byte[] absolute = RawFileNames.bytes(Path.of("/").resolve(target));
             int from = target.isAbsolute() ? 0 : 1;
-            return PathKey.printable(absolute, from, absolute.length);
+            return RawFileNames.printable(absolute, from, absolute.length);
         }
 
         private static TreeEntry withContent(Path path, TreeEntry plain) {

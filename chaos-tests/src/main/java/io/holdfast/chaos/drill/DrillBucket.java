@@ -1,9 +1,9 @@
 package io.holdfast.chaos.drill;
 
+import io.holdfast.chaos.cluster.CliDriver;
+import io.holdfast.chaos.cluster.CliDriver.CommandFailed;
 import io.holdfast.chaos.cluster.ClusterProcesses;
-import io.holdfast.chaos.cluster.Commands;
-import io.holdfast.chaos.cluster.Commands.CommandFailed;
-import io.holdfast.chaos.cluster.Launch;
+import io.holdfast.chaos.cluster.ProgramLauncher;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.net.ServerSocket;
@@ -24,22 +24,22 @@ final class DrillBucket {
 
     private final List<String> nodes;
     private final Path server;
-    private final Workspace workspace;
+    private final DrillWorkspace workspace;
     private final ClusterProcesses processes;
-    private final Launch launch;
-    private final Commands holdfast;
-    private final Screen screen;
+    private final ProgramLauncher launch;
+    private final CliDriver holdfast;
+    private final DrillProgress screen;
     private String endpoint = "";
 
     /** @param nodes whose stores are in the bucket; with none, nothing is started or done */
     DrillBucket(
             List<String> nodes,
             Path server,
-            Workspace workspace,
+            DrillWorkspace workspace,
             ClusterProcesses processes,
-            Launch launch,
-            Commands holdfast,
-            Screen screen) {
+            ProgramLauncher launch,
+            CliDriver holdfast,
+            DrillProgress screen) {
         this.nodes = nodes;
         this.server = server;
         this.workspace = workspace;
@@ -107,8 +107,8 @@ final class DrillBucket {
                         "--properties",
                         properties.toString()),
                 workspace.root());
-        for (double until = Waits.seconds() + WAIT_SECONDS; !listens(port); Waits.pause()) {
-            if (!processes.isAlive(NAME) || Waits.seconds() > until) {
+        for (double until = Poller.seconds() + WAIT_SECONDS; !listens(port); Poller.pause()) {
+            if (!processes.isAlive(NAME) || Poller.seconds() > until) {
                 throw new DrillFailed("the S3 server does not start");
             }
         }
@@ -132,7 +132,7 @@ final class DrillBucket {
     private void requireWhole(String node)
             throws IOException, CommandFailed, DrillFailed, InterruptedException {
         screen.phase("make the store of " + node + " anew, of its bucket alone");
-        double until = Waits.seconds() + WAIT_SECONDS;
+        double until = Poller.seconds() + WAIT_SECONDS;
         while (true) {
             Thread.sleep(2_000); // the tail's second, and its way to the bucket
             Path fetched = Files.createTempDirectory(workspace.resolve("s3"), "fetched-");
@@ -143,8 +143,9 @@ final class DrillBucket {
                 screen.fact("the bucket lacks nothing that the store has");
                 return;
             }
-            if (Waits.seconds() > until) {
-                throw new DrillFailed("the bucket of " + node + " lacks " + Units.bytes(lacks));
+            if (Poller.seconds() > until) {
+                throw new DrillFailed(
+                        "the bucket of " + node + " lacks " + UnitFormat.bytes(lacks));
             }
         }
     }

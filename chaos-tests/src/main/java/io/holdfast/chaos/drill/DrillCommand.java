@@ -1,10 +1,10 @@
 package io.holdfast.chaos.drill;
 
+import io.holdfast.chaos.cluster.AotTraining;
+import io.holdfast.chaos.cluster.CliDriver;
 import io.holdfast.chaos.cluster.ClusterProcesses;
-import io.holdfast.chaos.cluster.Commands;
-import io.holdfast.chaos.cluster.InProcess;
-import io.holdfast.chaos.cluster.Launch;
-import io.holdfast.chaos.cluster.Training;
+import io.holdfast.chaos.cluster.InProcessCli;
+import io.holdfast.chaos.cluster.ProgramLauncher;
 import io.holdfast.node.cli.ExitCode;
 import java.io.IOException;
 import java.io.PrintWriter;
@@ -23,7 +23,7 @@ import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
 import picocli.CommandLine.Spec;
 
-/** {@code holdfast drill}: see {@link Drill}. */
+/** {@code holdfast drill}: see {@link SiteLossDrill}. */
 @Command(
         name = "drill",
         description = {
@@ -93,7 +93,7 @@ final class DrillCommand implements Callable<Integer> {
     int storages = 1;
 
     /** The nodes whose stores are in a bucket: the first of a site has its storage. */
-    private List<String> inBucket(Topology topology) {
+    private List<String> inBucket(DrillTopology topology) {
         List<String> nodes = new ArrayList<>();
         if (isS3(localStorage)) {
             nodes.add(topology.local().getFirst());
@@ -116,10 +116,10 @@ final class DrillCommand implements Callable<Integer> {
         CommandSpec command = Objects.requireNonNull(spec);
         PrintWriter out = command.commandLine().getOut();
         PrintWriter err = command.commandLine().getErr();
-        Topology topology;
+        DrillTopology topology;
         Path source;
         try {
-            topology = Topology.of(profile).withStorages(storages);
+            topology = DrillTopology.of(profile).withStorages(storages);
             if (storages > 1 && isS3(localStorage)) {
                 throw new IllegalArgumentException(
                         "A pool keeps nothing in a bucket: leave out --storages or --local-storage.");
@@ -134,19 +134,19 @@ final class DrillCommand implements Callable<Integer> {
         } catch (IllegalArgumentException e) {
             return notBegun(ExitCode.USAGE, String.valueOf(e.getMessage()), out, err);
         }
-        Workspace.Size size;
-        Workspace workspace;
+        DrillWorkspace.Size size;
+        DrillWorkspace workspace;
         ClusterProcesses processes;
         try {
             topology.requireFreeAddresses();
             source = source.toRealPath();
-            size = Workspace.measure(source);
-            workspace = Workspace.create(source, size, keep);
+            size = DrillWorkspace.measure(source);
+            workspace = DrillWorkspace.create(source, size, keep);
             processes = processes(workspace, json ? err : out);
         } catch (DrillFailed | IOException | RuntimeException e) {
             return notBegun(ExitCode.FAILED, words(e), out, err);
         }
-        Screen screen = new Screen(json ? err : out, !json && isTerminal());
+        DrillProgress screen = new DrillProgress(json ? err : out, !json && isTerminal());
         return run(source, size, topology, workspace, processes, screen, json ? err : out, out);
     }
 
@@ -181,7 +181,7 @@ final class DrillCommand implements Callable<Integer> {
             err.println("See: holdfast drill --help");
         }
         if (json) {
-            Report report = new Report(profile);
+            DrillReport report = new DrillReport(profile);
             report.failed(message);
             out.println(report.json(List.of()));
         }
@@ -200,7 +200,7 @@ final class DrillCommand implements Callable<Integer> {
         return System.console() != null && System.console().isTerminal();
     }
 
-    private static ClusterProcesses processes(Workspace workspace, PrintWriter people)
+    private static ClusterProcesses processes(DrillWorkspace workspace, PrintWriter people)
             throws IOException {
         Path logs = workspace.resolve("logs");
         return new ClusterProcesses(
@@ -219,30 +219,30 @@ final class DrillCommand implements Callable<Integer> {
 
     private int run(
             Path source,
-            Workspace.Size size,
-            Topology topology,
-            Workspace workspace,
+            DrillWorkspace.Size size,
+            DrillTopology topology,
+            DrillWorkspace workspace,
             ClusterProcesses processes,
-            Screen screen,
+            DrillProgress screen,
             PrintWriter people,
             PrintWriter out)
             throws InterruptedException {
-        Report report = new Report(topology.profile());
+        DrillReport report = new DrillReport(topology.profile());
         report.source(size);
         boolean stays = false;
         List<String> portal = List.of();
         try {
             begin(source, size, topology, workspace, screen);
-            if (Training.prepare(workspace.resolve("training"), processes, screen::plain)) {
+            if (AotTraining.prepare(workspace.resolve("training"), processes, screen::plain)) {
                 // The caches lie in the checkout, which may be what is protected.
-                Workspace.Size now = Workspace.measure(source);
+                DrillWorkspace.Size now = DrillWorkspace.measure(source);
                 workspace.requireSpace(now);
                 report.source(now);
             }
             awaitTheEndIfInterrupted(processes);
             Path cluster = workspace.resolve("cluster");
-            Commands commands = new Commands(new InProcess(), screen::command, cluster);
-            Launch launch = new Launch(processes, cluster);
+            CliDriver commands = new CliDriver(new InProcessCli(), screen::command, cluster);
+            ProgramLauncher launch = new ProgramLauncher(processes, cluster);
             DrillBucket bucket =
                     new DrillBucket(
                             inBucket(topology),
@@ -252,8 +252,8 @@ final class DrillCommand implements Callable<Integer> {
                             launch,
                             commands,
                             screen);
-            Drill drill =
-                    new Drill(
+            SiteLossDrill drill =
+                    new SiteLossDrill(
                             source, topology, workspace, processes, launch, commands, screen,
                             report, bucket);
             drill.run();
@@ -262,7 +262,7 @@ final class DrillCommand implements Callable<Integer> {
             }
             screen.step(9, "Result");
             stays = keep;
-        } catch (DrillFailed | Commands.CommandFailed | IOException | RuntimeException e) {
+        } catch (DrillFailed | CliDriver.CommandFailed | IOException | RuntimeException e) {
             awaitTheEndIfInterrupted(processes);
             screen.abandon();
             report.failed(words(e));
@@ -303,24 +303,24 @@ final class DrillCommand implements Callable<Integer> {
 
     private void begin(
             Path source,
-            Workspace.Size size,
-            Topology topology,
-            Workspace workspace,
-            Screen screen) {
+            DrillWorkspace.Size size,
+            DrillTopology topology,
+            DrillWorkspace workspace,
+            DrillProgress screen) {
         screen.plain(
                 "Holdfast drill, profile "
                         + topology.profile()
                         + ": "
                         + source
                         + ", "
-                        + Units.plural(size.files(), "file")
+                        + UnitFormat.plural(size.files(), "file")
                         + ", "
-                        + Units.bytes(size.bytes()));
+                        + UnitFormat.bytes(size.bytes()));
         screen.plain(
                 "Everything happens in D="
                         + workspace.root()
                         + ", which may grow to "
-                        + Units.bytes(Workspace.needed(size, keep)));
+                        + UnitFormat.bytes(DrillWorkspace.needed(size, keep)));
         screen.shorten(workspace.root().toString());
     }
 
@@ -344,7 +344,7 @@ final class DrillCommand implements Callable<Integer> {
         processes.release();
     }
 
-    private static void delete(Workspace workspace, Report report, PrintWriter people)
+    private static void delete(DrillWorkspace workspace, DrillReport report, PrintWriter people)
             throws InterruptedException {
         try {
             workspace.delete();
@@ -377,10 +377,10 @@ final class DrillCommand implements Callable<Integer> {
     }
 
     private static void farewell(
-            PrintWriter people, Workspace workspace, ClusterProcesses processes) {
+            PrintWriter people, DrillWorkspace workspace, ClusterProcesses processes) {
         List<Long> pids =
                 processes.alive().stream().map(n -> processes.get(n).process().pid()).toList();
         people.println();
-        Farewell.lines(home(), workspace.root(), pids).forEach(people::println);
+        KeptClusterHelp.lines(home(), workspace.root(), pids).forEach(people::println);
     }
 }

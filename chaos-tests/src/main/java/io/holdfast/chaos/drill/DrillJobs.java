@@ -1,7 +1,7 @@
 package io.holdfast.chaos.drill;
 
-import io.holdfast.chaos.cluster.Commands;
-import io.holdfast.chaos.cluster.Commands.CommandFailed;
+import io.holdfast.chaos.cluster.CliDriver;
+import io.holdfast.chaos.cluster.CliDriver.CommandFailed;
 import io.holdfast.chaos.compare.TreeComparer;
 import io.holdfast.chaos.compare.TreeDigest;
 import io.holdfast.node.api.JobView;
@@ -18,14 +18,19 @@ import java.util.UUID;
 final class DrillJobs {
     static final double JOB_SECONDS = 600;
 
-    private final Commands holdfast;
-    private final Waits waits;
-    private final Screen screen;
-    private final Report report;
+    private final CliDriver holdfast;
+    private final Poller waits;
+    private final DrillProgress screen;
+    private final DrillReport report;
     private final TreeComparer comparer;
     private final Map<UUID, UUID> jobOfPiece = new HashMap<>();
 
-    DrillJobs(Workspace workspace, Commands holdfast, Waits waits, Screen screen, Report report)
+    DrillJobs(
+            DrillWorkspace workspace,
+            CliDriver holdfast,
+            Poller waits,
+            DrillProgress screen,
+            DrillReport report)
             throws IOException {
         this.holdfast = holdfast;
         this.waits = waits;
@@ -55,8 +60,8 @@ final class DrillJobs {
                             + job.message());
         }
         JobView.Progress p = job.progress();
-        Report.Backup backup =
-                new Report.Backup(
+        DrillReport.Backup backup =
+                new DrillReport.Backup(
                         what,
                         piece(job),
                         p.files(),
@@ -70,23 +75,23 @@ final class DrillJobs {
         report.backup(backup);
         jobOfPiece.put(backup.piece(), job.id());
         screen.fact(
-                Units.plural(p.files(), "file")
+                UnitFormat.plural(p.files(), "file")
                         + ", "
-                        + Units.bytes(p.sourceBytes())
+                        + UnitFormat.bytes(p.sourceBytes())
                         + "; read "
-                        + Units.bytes(p.bytesRead())
+                        + UnitFormat.bytes(p.bytesRead())
                         + ", new "
-                        + Units.bytes(p.bytesNew())
+                        + UnitFormat.bytes(p.bytesNew())
                         + ", stored "
-                        + Units.bytes(p.bytesStored())
+                        + UnitFormat.bytes(p.bytesStored())
                         + (p.bytesStored() == 0
                                 ? ", all of it known"
                                 : String.format(Locale.ROOT, ", dedup %.1f:1", backup.ratio()))
                         + ", "
-                        + Units.rate(p.sourceBytes(), p.seconds()));
+                        + UnitFormat.rate(p.sourceBytes(), p.seconds()));
         if (job.warnings() > 0) {
             screen.fact(
-                    Units.plural(job.warnings(), "warning")
+                    UnitFormat.plural(job.warnings(), "warning")
                             + job.log().stream()
                                     .filter(l -> l.level().equals("WARNING"))
                                     .findFirst()
@@ -127,7 +132,10 @@ final class DrillJobs {
                         JOB_SECONDS,
                         () -> holdfast.job(id),
                         j -> j.state() != JobView.State.OPEN,
-                        j -> j.progress().phase() + " " + Units.bytes(j.progress().bytesRead()));
+                        j ->
+                                j.progress().phase()
+                                        + " "
+                                        + UnitFormat.bytes(j.progress().bytesRead()));
         if (!job.state().succeeded()) {
             throw new DrillFailed(
                     job.kind() + " " + id + " ended as " + job.state() + ": " + job.message());
@@ -135,14 +143,14 @@ final class DrillJobs {
         screen.fact(
                 job.kind()
                         + ": "
-                        + Units.plural(job.progress().files(), "file")
+                        + UnitFormat.plural(job.progress().files(), "file")
                         + ", "
-                        + Units.bytes(job.progress().bytesRead())
+                        + UnitFormat.bytes(job.progress().bytesRead())
                         + " in "
-                        + Units.seconds(job.progress().seconds())
+                        + UnitFormat.seconds(job.progress().seconds())
                         + (job.warnings() == 0
                                 ? ""
-                                : ", " + Units.plural(job.warnings(), "warning")));
+                                : ", " + UnitFormat.plural(job.warnings(), "warning")));
         return job;
     }
 
@@ -152,13 +160,13 @@ final class DrillJobs {
         TreeComparer.Report found = comparer.compare(expected, TreeDigest.of(actual));
         report.compared(what, found);
         screen.fact(
-                Units.plural(found.paths(), "path")
+                UnitFormat.plural(found.paths(), "path")
                         + ", "
-                        + Units.bytes(found.bytes())
+                        + UnitFormat.bytes(found.bytes())
                         + ": "
                         + (found.same()
                                 ? "the same in every byte and attribute"
-                                : Units.plural(found.differences().size(), "MISMATCH")));
+                                : UnitFormat.plural(found.differences().size(), "MISMATCH")));
         found.differences().stream().limit(5).forEach(d -> screen.fact("  " + d));
         found.notCompared().forEach(n -> screen.fact("  not compared: " + n));
         screen.end();

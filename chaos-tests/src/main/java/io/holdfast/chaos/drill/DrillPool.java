@@ -1,11 +1,11 @@
 package io.holdfast.chaos.drill;
 
+import io.holdfast.chaos.cluster.CliDriver;
+import io.holdfast.chaos.cluster.CliDriver.CommandFailed;
 import io.holdfast.chaos.cluster.ClusterProcesses;
-import io.holdfast.chaos.cluster.Commands;
-import io.holdfast.chaos.cluster.Commands.CommandFailed;
-import io.holdfast.chaos.cluster.Launch;
+import io.holdfast.chaos.cluster.ProgramLauncher;
 import io.holdfast.chaos.compare.TreeDigest;
-import io.holdfast.chaos.workload.TreeChanges;
+import io.holdfast.chaos.workload.TreeMutator;
 import io.holdfast.node.api.JobView;
 import io.holdfast.node.api.Protection;
 import io.holdfast.node.api.StatusView;
@@ -24,25 +24,25 @@ final class DrillPool {
     private static final long BIG_BYTES = 128L << 20;
     private static final int ATTEMPTS = 3;
 
-    private final Topology topology;
-    private final Workspace workspace;
+    private final DrillTopology topology;
+    private final DrillWorkspace workspace;
     private final ClusterProcesses processes;
-    private final Launch launch;
-    private final Commands holdfast;
-    private final Screen screen;
-    private final Waits waits;
+    private final ProgramLauncher launch;
+    private final CliDriver holdfast;
+    private final DrillProgress screen;
+    private final Poller waits;
     private final DrillJobs jobs;
 
     /** The storage nodes that are to run now. */
     private final List<String> nodes = new ArrayList<>();
 
     DrillPool(
-            Topology topology,
-            Workspace workspace,
+            DrillTopology topology,
+            DrillWorkspace workspace,
             ClusterProcesses processes,
-            Launch launch,
-            Commands holdfast,
-            Screen screen,
+            ProgramLauncher launch,
+            CliDriver holdfast,
+            DrillProgress screen,
             DrillJobs jobs) {
         this.topology = topology;
         this.workspace = workspace;
@@ -50,7 +50,7 @@ final class DrillPool {
         this.launch = launch;
         this.holdfast = holdfast;
         this.screen = screen;
-        this.waits = new Waits(processes, holdfast);
+        this.waits = new Poller(processes, holdfast);
         this.jobs = jobs;
     }
 
@@ -83,10 +83,10 @@ final class DrillPool {
     }
 
     private void add(int n, String passphrase) throws CommandFailed, IOException {
-        String node = Topology.storageNode(n);
+        String node = DrillTopology.storageNode(n);
         Path file = Files.writeString(workspace.resolve("passphrase.txt"), passphrase + "\n");
         try {
-            holdfast.addStorageNode(node, Topology.storageHost(n), file);
+            holdfast.addStorageNode(node, DrillTopology.storageHost(n), file);
         } finally {
             Files.delete(file);
         }
@@ -97,7 +97,7 @@ final class DrillPool {
     /** Names the members, and waits until each has its share. */
     private void settle() throws DrillFailed, CommandFailed, InterruptedException {
         holdfast.setStorages(members());
-        List<Commands.Pool> pools =
+        List<CliDriver.Pool> pools =
                 waits.await(
                         "a steady pool of " + members(),
                         SECONDS,
@@ -115,7 +115,7 @@ final class DrillPool {
                                         + " has "
                                         + m.partitions()
                                         + " partitions and "
-                                        + Units.bytes(m.bytes()))
+                                        + UnitFormat.bytes(m.bytes()))
                         .collect(Collectors.joining(", ")));
     }
 
@@ -169,10 +169,10 @@ final class DrillPool {
     private UUID startBackup(Path videos)
             throws DrillFailed, CommandFailed, IOException, InterruptedException {
         for (int attempt = 0; attempt < ATTEMPTS; attempt++) {
-            screen.phase("a large backup of " + Topology.OTHER);
+            screen.phase("a large backup of " + DrillTopology.OTHER);
             long bytes = BIG_BYTES << attempt;
-            TreeChanges.writeRandom(videos.resolve(attempt + ".bin"), bytes, 300 + attempt);
-            UUID id = holdfast.startBackup(Topology.OTHER).id();
+            TreeMutator.writeRandom(videos.resolve(attempt + ".bin"), bytes, 300 + attempt);
+            UUID id = holdfast.startBackup(DrillTopology.OTHER).id();
             JobView job =
                     waits.await(
                             "a durable chunk",
@@ -205,7 +205,7 @@ final class DrillPool {
     private void restore(String what, UUID piece, TreeDigest expected, Path beside)
             throws DrillFailed, CommandFailed, IOException, InterruptedException {
         Path target = beside.resolveSibling("restored-" + piece);
-        jobs.restore("restore: " + what, piece, Topology.OTHER, target);
+        jobs.restore("restore: " + what, piece, DrillTopology.OTHER, target);
         if (jobs.compare(what, expected, target)) {
             workspace.discard(target);
         }

@@ -1,8 +1,8 @@
 package io.holdfast.chaos.drill;
 
-import io.holdfast.chaos.cluster.Commands;
-import io.holdfast.chaos.cluster.Commands.CommandFailed;
-import io.holdfast.chaos.cluster.Launch;
+import io.holdfast.chaos.cluster.CliDriver;
+import io.holdfast.chaos.cluster.CliDriver.CommandFailed;
+import io.holdfast.chaos.cluster.ProgramLauncher;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.net.Socket;
@@ -23,11 +23,11 @@ final class DrillPortal {
 
     /** Makes and starts it. @return what a person needs to sign in, as lines */
     static List<String> start(
-            Workspace workspace,
-            Commands holdfast,
-            Launch launch,
-            Waits waits,
-            Screen screen,
+            DrillWorkspace workspace,
+            CliDriver holdfast,
+            ProgramLauncher launch,
+            Poller waits,
+            DrillProgress screen,
             String passphrase)
             throws DrillFailed, CommandFailed, IOException, InterruptedException {
         screen.phase("a portal, and a data owner");
@@ -65,7 +65,7 @@ final class DrillPortal {
                     PERSON,
                     "--test-folder",
                     Files.createDirectory(workspace.resolve("restore-tests")).toString());
-            for (String client : List.of(Topology.CRITICAL, Topology.OTHER)) {
+            for (String client : List.of(DrillTopology.CRITICAL, DrillTopology.OTHER)) {
                 holdfast.shown("client", "set", client, "--owner", "finance");
             }
             holdfast.shown("owner", "permit", "finance", "--passphrase-file", opens.toString());

@@ -1,6 +1,6 @@
 package io.holdfast.chaos.drill;
 
-import io.holdfast.chunk.ChunkStore.Tailed;
+import io.holdfast.chunk.ChunkStore.TailEntry;
 import io.holdfast.chunk.DeltaPlan;
 import io.holdfast.chunk.folder.FolderChunkStore;
 import java.io.IOException;
@@ -23,11 +23,11 @@ record StoreDifference(long missingAtFirst, long missingAtSecond) {
 
     /** The same, where the first one is a pool. */
     static StoreDifference between(List<Path> first, Path second) throws IOException {
-        List<Tailed> ofFirst = new ArrayList<>();
+        List<TailEntry> ofFirst = new ArrayList<>();
         for (Path member : first) {
             ofFirst.addAll(FolderChunkStore.readInventory(member));
         }
-        List<Tailed> ofSecond = FolderChunkStore.readInventory(second);
+        List<TailEntry> ofSecond = FolderChunkStore.readInventory(second);
         return new StoreDifference(
                 DeltaPlan.of(ofSecond, ofFirst).bytes(), DeltaPlan.of(ofFirst, ofSecond).bytes());
     }

@@ -21,10 +21,11 @@ public final class DiskFull implements AutoCloseable {
      * @throws FaultUnavailable without root or without tmpfs
      */
     public static DiskFull mount(Path folder, long bytes) throws IOException, FaultUnavailable {
-        Machine.requireRoot("a mount");
+        HostCapabilities.requireRoot("a mount");
         Files.createDirectories(folder);
-        Tool.Result result =
-                Tool.run("mount", "-t", "tmpfs", "-o", "size=" + bytes, "tmpfs", folder.toString());
+        SystemCommand.Result result =
+                SystemCommand.run(
+                        "mount", "-t", "tmpfs", "-o", "size=" + bytes, "tmpfs", folder.toString());
         if (!result.good()) {
             throw new FaultUnavailable("tmpfs cannot be mounted: " + result.output());
         }
@@ -57,6 +58,6 @@ public final class DiskFull implements AutoCloseable {
 
     @Override
     public void close() throws IOException {
-        Tool.must("umount", "-l", folder.toString());
+        SystemCommand.must("umount", "-l", folder.toString());
     }
 }

@@ -68,7 +68,7 @@ final class PacketQueue implements AutoCloseable {
      * @throws IOException also when the kernel has none
      */
     static PacketQueue open(long pid, int number) throws IOException {
-        PacketQueue queue = new PacketQueue(Kernel.netfilterSocket(pid, BUFFER), number);
+        PacketQueue queue = new PacketQueue(NetlinkSyscalls.netfilterSocket(pid, BUFFER), number);
         try {
             queue.bind();
             return queue;
@@ -90,10 +90,11 @@ final class PacketQueue implements AutoCloseable {
         send(CONFIG, REQUEST | ACKNOWLEDGE, attributes.flip());
         MemorySegment polled = arena.allocate(Long.BYTES, Long.BYTES);
         pollfd(polled.asByteBuffer());
-        Kernel.poll(polled, ANSWER_NANOS);
+        NetlinkSyscalls.poll(polled, ANSWER_NANOS);
         ByteBuffer answer = received();
         if (answer.getShort(4) != ERROR || answer.getInt(16) != 0) {
-            throw new IOException("queue " + number + ": " + Kernel.reason(-answer.getInt(16)));
+            throw new IOException(
+                    "queue " + number + ": " + NetlinkSyscalls.reason(-answer.getInt(16)));
         }
     }
 
@@ -123,12 +124,12 @@ final class PacketQueue implements AutoCloseable {
                     .order(ByteOrder.BIG_ENDIAN)
                     .putShort((short) number)
                     .put(attributes);
-            Kernel.send(socket, message);
+            NetlinkSyscalls.send(socket, message);
         }
     }
 
     private ByteBuffer received() throws IOException {
-        int length = Kernel.receive(socket, in);
+        int length = NetlinkSyscalls.receive(socket, in);
         return in.asSlice(0, length).asByteBuffer().order(ByteOrder.nativeOrder());
     }
 
@@ -136,7 +137,7 @@ final class PacketQueue implements AutoCloseable {
     void pollfd(ByteBuffer into) {
         into.order(ByteOrder.nativeOrder())
                 .putInt(socket)
-                .putShort((short) Kernel.POLLIN)
+                .putShort((short) NetlinkSyscalls.POLLIN)
                 .putShort((short) 0);
     }
 
@@ -150,11 +151,11 @@ final class PacketQueue implements AutoCloseable {
                         told.accept(packet(messages, at));
                     }
                 }
-            } catch (Kernel.Refused e) {
-                if (e.errno() == Kernel.EAGAIN) {
+            } catch (NetlinkSyscalls.Refused e) {
+                if (e.errno() == NetlinkSyscalls.EAGAIN) {
                     return;
                 }
-                if (e.errno() != Kernel.ENOBUFS) {
+                if (e.errno() != NetlinkSyscalls.ENOBUFS) {
                     throw e;
                 }
             }
@@ -185,7 +186,7 @@ final class PacketQueue implements AutoCloseable {
     /** What was not passed is dropped. */
     @Override
     public void close() {
-        Kernel.close(socket);
+        NetlinkSyscalls.close(socket);
         arena.close();
     }
 }

@@ -40,10 +40,11 @@ public final class PowerLoss implements AutoCloseable {
      */
     public static PowerLoss mount(Path folder, FileSystem type, int megabytes)
             throws IOException, FaultUnavailable {
-        Machine.requireRoot("power loss on a loop mount");
+        HostCapabilities.requireRoot("power loss on a loop mount");
         String name = type.name().toLowerCase(Locale.ROOT);
-        Machine.requireTool("xfs_io", "xfsprogs");
-        Machine.requireTool("mkfs." + name, type == FileSystem.XFS ? "xfsprogs" : "e2fsprogs");
+        HostCapabilities.requireTool("xfs_io", "xfsprogs");
+        HostCapabilities.requireTool(
+                "mkfs." + name, type == FileSystem.XFS ? "xfsprogs" : "e2fsprogs");
         if (!Files.exists(Path.of("/dev/loop-control"))) {
             throw new FaultUnavailable("no loop devices: /dev/loop-control is missing");
         }
@@ -53,11 +54,11 @@ public final class PowerLoss implements AutoCloseable {
             bytes.setLength(megabytes * (1L << 20));
         }
         switch (type) {
-            case EXT4 -> Tool.must("mkfs.ext4", "-q", "-F", image.toString());
-            case XFS -> Tool.must("mkfs.xfs", "-q", "-f", image.toString());
+            case EXT4 -> SystemCommand.must("mkfs.ext4", "-q", "-F", image.toString());
+            case XFS -> SystemCommand.must("mkfs.xfs", "-q", "-f", image.toString());
         }
         PowerLoss disk = new PowerLoss(image, mountPoint);
-        Tool.Result result = disk.tryMount();
+        SystemCommand.Result result = disk.tryMount();
         if (!result.good()) {
             throw new FaultUnavailable("loop mount of " + name + " failed: " + result.output());
         }
@@ -71,33 +72,34 @@ public final class PowerLoss implements AutoCloseable {
 
     /** The power goes. Whoever has files open here gets EIO from now on. */
     public void cut() throws IOException {
-        Tool.must("xfs_io", "-x", "-c", "shutdown", folder.toString());
+        SystemCommand.must("xfs_io", "-x", "-c", "shutdown", folder.toString());
     }
 
     /** The power is back. The processes that used the disk must have ended. */
     public void restore() throws IOException {
         unmount();
-        Tool.Result result = tryMount();
+        SystemCommand.Result result = tryMount();
         if (!result.good()) {
             throw new IOException("cannot mount after the power loss: " + result.output());
         }
     }
 
-    private Tool.Result tryMount() throws IOException {
-        Tool.Result result = Tool.run("mount", "-o", "loop", image.toString(), folder.toString());
+    private SystemCommand.Result tryMount() throws IOException {
+        SystemCommand.Result result =
+                SystemCommand.run("mount", "-o", "loop", image.toString(), folder.toString());
         mounted = result.good();
         return result;
     }
 
     private void unmount() throws IOException {
-        Tool.must("umount", folder.toString());
+        SystemCommand.must("umount", folder.toString());
         mounted = false;
     }
 
     @Override
     public void close() throws IOException {
         if (mounted) {
-            Tool.must("umount", "-l", folder.toString());
+            SystemCommand.must("umount", "-l", folder.toString());
             mounted = false;
         }
         Files.deleteIfExists(image);

@@ -58,7 +58,7 @@ final class SlowLink implements AutoCloseable {
             ByteBuffer entries = polled.asByteBuffer();
             lines.forEach(line -> line.queue().pollfd(entries));
             while (!ends) {
-                Kernel.poll(polled, Math.clamp(untilNext(), 0, LOOK_NANOS));
+                NetlinkSyscalls.poll(polled, Math.clamp(untilNext(), 0, LOOK_NANOS));
                 step(false);
             }
             step(true);

@@ -42,7 +42,7 @@ public final class VirtualNetwork implements AutoCloseable {
             """;
 
     private final Map<String, Cable> cables = new LinkedHashMap<>();
-    private final Delays delays = new Delays();
+    private final NetworkDelays delays = new NetworkDelays();
     private final @Nullable Process hub;
     private long droppedBefore;
 
@@ -86,10 +86,10 @@ public final class VirtualNetwork implements AutoCloseable {
     }
 
     private static void requireTools() throws FaultUnavailable {
-        Machine.requireRoot("a network namespace");
-        Machine.requireTool("ip", "iproute2");
-        Machine.requireTool("nft", "nftables");
-        Machine.requireTool("nsenter", "util-linux");
+        HostCapabilities.requireRoot("a network namespace");
+        HostCapabilities.requireTool("ip", "iproute2");
+        HostCapabilities.requireTool("nft", "nftables");
+        HostCapabilities.requireTool("nsenter", "util-linux");
     }
 
     private static VirtualNetwork prepared(VirtualNetwork network) throws FaultUnavailable {
@@ -148,20 +148,20 @@ public final class VirtualNetwork implements AutoCloseable {
 
     /** A command that runs another one on a machine: {@code Process.pid()} is the other one's. */
     public synchronized List<String> on(String machine, List<String> command) {
-        return Tool.inside(cable(machine).holder().pid(), command);
+        return SystemCommand.inside(cable(machine).holder().pid(), command);
     }
 
     /** A command that runs another one at the hub. */
     public List<String> atHub(List<String> command) {
-        return hub == null ? command : Tool.inside(hub.pid(), command);
+        return hub == null ? command : SystemCommand.inside(hub.pid(), command);
     }
 
     private void hub(String... command) throws IOException {
-        Tool.must(atHub(List.of(command)).toArray(String[]::new));
+        SystemCommand.must(atHub(List.of(command)).toArray(String[]::new));
     }
 
     private void at(String machine, String... command) throws IOException {
-        Tool.must(on(machine, List.of(command)).toArray(String[]::new));
+        SystemCommand.must(on(machine, List.of(command)).toArray(String[]::new));
     }
 
     /** Packets from one machine to another are dropped. */
@@ -181,10 +181,10 @@ public final class VirtualNetwork implements AutoCloseable {
         delays.add(ends(left), ends(right), oneWay);
     }
 
-    private List<Delays.End> ends(Collection<String> machines) {
+    private List<NetworkDelays.End> ends(Collection<String> machines) {
         return machines.stream()
                 .map(this::cable)
-                .map(cable -> new Delays.End(cable.holder().pid(), cable.addresses()))
+                .map(cable -> new NetworkDelays.End(cable.holder().pid(), cable.addresses()))
                 .toList();
     }
 
@@ -201,7 +201,8 @@ public final class VirtualNetwork implements AutoCloseable {
         delays.heal();
         hub("nft", "flush set bridge chaos cut");
         String rules =
-                Tool.must(atHub(List.of("nft", "list table bridge chaos")).toArray(String[]::new));
+                SystemCommand.must(
+                        atHub(List.of("nft", "list table bridge chaos")).toArray(String[]::new));
         long all = dropped(rules);
         long since = all - droppedBefore;
         droppedBefore = all;

@@ -1,12 +1,12 @@
 package io.holdfast.chaos.bench;
 
+import io.holdfast.chaos.cluster.CliDriver;
+import io.holdfast.chaos.cluster.CliDriver.CommandFailed;
+import io.holdfast.chaos.cluster.ClusterLayout;
 import io.holdfast.chaos.cluster.ClusterProcesses;
-import io.holdfast.chaos.cluster.Commands;
-import io.holdfast.chaos.cluster.Commands.CommandFailed;
-import io.holdfast.chaos.cluster.InProcess;
+import io.holdfast.chaos.cluster.InProcessCli;
 import io.holdfast.chaos.cluster.NamespaceBackend;
-import io.holdfast.chaos.cluster.Profile;
-import io.holdfast.chaos.cluster.Programs;
+import io.holdfast.chaos.cluster.ProgramCommandLines;
 import io.holdfast.chaos.fault.FaultUnavailable;
 import io.holdfast.node.api.StatusView;
 import io.holdfast.node.init.OperatorContext;
@@ -29,8 +29,8 @@ final class BenchCluster implements AutoCloseable {
     private static final double PATIENCE_SECONDS = 300;
 
     private final Path folder;
-    private final Ground ground;
-    private final Commands commands;
+    private final BenchEnvironment environment;
+    private final CliDriver commands;
     private final OperatorContext context;
     private final List<String> servers;
 
@@ -45,22 +45,22 @@ final class BenchCluster implements AutoCloseable {
             throws IOException, CommandFailed, FaultUnavailable {
         Path folder = Files.createTempDirectory("holdfast-bench-");
         try {
-            Programs programs = new Programs(folder.resolve("cluster"));
-            Ground ground =
+            ProgramCommandLines programs = new ProgramCommandLines(folder.resolve("cluster"));
+            BenchEnvironment environment =
                     oneWay == null
-                            ? new Loopback(
+                            ? new LoopbackEnvironment(
                                     new ClusterProcesses(
                                             folder.resolve("logs"), () -> delete(folder)),
                                     programs)
-                            : LongLine.lay(
+                            : WanEnvironment.lay(
                                     NamespaceBackend.createHere(folder, () -> delete(folder)),
                                     programs,
-                                    Profile.of(profile),
+                                    ClusterLayout.of(profile),
                                     oneWay);
             try {
-                return new BenchCluster(folder, ground, profile);
+                return new BenchCluster(folder, environment, profile);
             } catch (IOException | CommandFailed | RuntimeException e) {
-                ground.close();
+                environment.close();
                 throw e;
             }
         } catch (IOException | CommandFailed | FaultUnavailable | RuntimeException e) {
@@ -69,19 +69,19 @@ final class BenchCluster implements AutoCloseable {
         }
     }
 
-    private BenchCluster(Path folder, Ground ground, String profile)
+    private BenchCluster(Path folder, BenchEnvironment environment, String profile)
             throws IOException, CommandFailed {
         this.folder = folder;
-        this.ground = ground;
+        this.environment = environment;
         Path cluster = folder.resolve("cluster");
-        this.commands = new Commands(new InProcess(), _ -> {}, cluster);
+        this.commands = new CliDriver(new InProcessCli(), _ -> {}, cluster);
         Path passphrase = Files.writeString(folder.resolve("passphrase"), UUID.randomUUID() + "\n");
-        commands.init(profile, passphrase, ground.hosts());
+        commands.init(profile, passphrase, environment.hosts());
         this.context = OperatorContext.read(commands.context());
         try (Stream<Path> homes = Files.list(cluster.resolve("nodes"))) {
             this.servers = homes.map(home -> home.getFileName().toString()).sorted().toList();
         }
-        ground.start(servers);
+        environment.start(servers);
     }
 
     /** Has the folder {@code cluster} that init made; whatever else is put there goes with it. */
@@ -89,7 +89,7 @@ final class BenchCluster implements AutoCloseable {
         return folder;
     }
 
-    Commands commands() {
+    CliDriver commands() {
         return commands;
     }
 
@@ -104,11 +104,11 @@ final class BenchCluster implements AutoCloseable {
 
     /** SIGKILL, all at once. */
     void kill(List<String> nodes) throws IOException, InterruptedException {
-        ground.kill(nodes);
+        environment.kill(nodes);
     }
 
     void restart(List<String> nodes) throws IOException {
-        ground.start(nodes);
+        environment.start(nodes);
     }
 
     /** Everybody answers, this site is active, and the other follows. */
@@ -130,7 +130,7 @@ final class BenchCluster implements AutoCloseable {
         long end = System.nanoTime() + (long) (PATIENCE_SECONDS * 1e9);
         String last = "no answer";
         while (System.nanoTime() < end) {
-            Optional<String> ended = ground.ended();
+            Optional<String> ended = environment.ended();
             if (ended.isPresent()) {
                 throw new BenchFailed(ended.get());
             }
@@ -160,14 +160,14 @@ final class BenchCluster implements AutoCloseable {
     void explain(Consumer<String> told) {
         for (String server : servers) {
             told.accept("-- " + server);
-            ground.tail(server).forEach(line -> told.accept("   " + line));
+            environment.tail(server).forEach(line -> told.accept("   " + line));
         }
     }
 
     @Override
     public void close() throws IOException {
         try {
-            ground.close();
+            environment.close();
         } finally {
             delete(folder);
         }

@@ -1,8 +1,8 @@
 package io.holdfast.chaos.bench;
 
 import com.fasterxml.jackson.core.JsonProcessingException;
-import io.holdfast.chaos.cluster.Commands.CommandFailed;
-import io.holdfast.chaos.cluster.Training;
+import io.holdfast.chaos.cluster.AotTraining;
+import io.holdfast.chaos.cluster.CliDriver.CommandFailed;
 import io.holdfast.chaos.fault.FaultUnavailable;
 import io.holdfast.node.api.ApiException;
 import java.io.IOException;
@@ -53,7 +53,7 @@ public final class ControlPlaneBench implements Callable<Integer> {
     @Option(names = "--json")
     private boolean json;
 
-    private final List<Row> rows = new ArrayList<>();
+    private final List<BenchResultRow> rows = new ArrayList<>();
 
     private ControlPlaneBench() {}
 
@@ -66,7 +66,7 @@ public final class ControlPlaneBench implements Callable<Integer> {
     }
 
     private interface Measured {
-        void of(Measures measures)
+        void of(ClusterMeasurements measures)
                 throws BenchFailed, CommandFailed, IOException, InterruptedException;
     }
 
@@ -90,7 +90,7 @@ public final class ControlPlaneBench implements Callable<Integer> {
         if (profile.equals("p2-small") && parts.remove(Part.NODE)) {
             tell("Row node is left out: with " + profile + " a site has one node.");
         }
-        Training.prepare(ControlPlaneBench::tell);
+        AotTraining.prepare(ControlPlaneBench::tell);
         boolean whole = true;
         EnumSet<Part> witness = EnumSet.of(Part.WITNESS);
         if (!witness.containsAll(parts)) {
@@ -99,12 +99,12 @@ public final class ControlPlaneBench implements Callable<Integer> {
         if (parts.contains(Part.WITNESS)) {
             whole &= measure("p3-small", m -> rows.add(m.witness()));
         }
-        boolean ok = whole && rows.stream().allMatch(Row::ok);
+        boolean ok = whole && rows.stream().allMatch(BenchResultRow::ok);
         print(ok);
         return ok ? CommandLine.ExitCode.OK : 1;
     }
 
-    private void ofTwoSites(Measures measures)
+    private void ofTwoSites(ClusterMeasurements measures)
             throws BenchFailed, CommandFailed, IOException, InterruptedException {
         if (parts.contains(Part.WRITES)) {
             rows.addAll(delay == null ? measures.writes(writes) : measures.writes(writes, delay));
@@ -127,9 +127,9 @@ public final class ControlPlaneBench implements Callable<Integer> {
         try (BenchCluster cluster =
                         BenchCluster.start(
                                 profile, delay == null ? null : Duration.ofMillis(delay));
-                Writer writer = new Writer(cluster.context())) {
+                ResourceWriter writer = new ResourceWriter(cluster.context())) {
             try {
-                measured.of(new Measures(cluster, writer, ControlPlaneBench::tell));
+                measured.of(new ClusterMeasurements(cluster, writer, ControlPlaneBench::tell));
                 return true;
             } catch (BenchFailed | CommandFailed | ApiException e) {
                 cluster.explain(ControlPlaneBench::tell);
@@ -146,7 +146,7 @@ public final class ControlPlaneBench implements Callable<Integer> {
         Map<String, Object> about = new LinkedHashMap<>();
         about.put("profile", profile);
         about.put("delayMillis", delay);
-        Row.print(
+        BenchResultRow.print(
                 rows,
                 ok,
                 json,

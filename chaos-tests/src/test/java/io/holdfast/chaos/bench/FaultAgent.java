@@ -5,7 +5,7 @@ import static java.lang.constant.ConstantDescs.CD_int;
 import static java.lang.constant.ConstantDescs.CD_void;
 
 import io.holdfast.catalog.CatalogDatabase;
-import io.holdfast.chaos.cluster.Programs;
+import io.holdfast.chaos.cluster.ProgramCommandLines;
 import io.holdfast.chunk.folder.FolderChunkStore;
 import io.holdfast.node.site.SiteController;
 import java.io.IOException;
@@ -57,7 +57,7 @@ public final class FaultAgent {
     private FaultAgent() {}
 
     /** Returns the command line of a server with a fault. The jar goes into the node's folder, which a container sees too. */
-    public static List<String> server(Programs programs, String node, String fault)
+    public static List<String> server(ProgramCommandLines programs, String node, String fault)
             throws IOException {
         Path jar = programs.serverConfig(node).resolveSibling("fault-agent.jar");
         Manifest manifest = new Manifest();
@@ -105,7 +105,8 @@ public final class FaultAgent {
                     rewrite(
                             jvm,
                             Class.forName(
-                                    FolderChunkStore.class.getPackageName() + ".Disk$RealAppender"),
+                                    FolderChunkStore.class.getPackageName()
+                                            + ".DiskIo$RealAppender"),
                             Map.of(
                                     "write", onReturn(code -> call(code.iload(3), "wrote", CD_int)),
                                     "sync", onReturn(code -> call(code, "synced"))));

@@ -1,10 +1,10 @@
 package io.holdfast.chaos.bench;
 
 import com.google.errorprone.annotations.FormatMethod;
-import io.holdfast.chaos.cluster.Commands;
-import io.holdfast.chaos.cluster.Commands.CommandFailed;
-import io.holdfast.chaos.cluster.Programs;
-import io.holdfast.chaos.cluster.Training;
+import io.holdfast.chaos.cluster.AotTraining;
+import io.holdfast.chaos.cluster.CliDriver;
+import io.holdfast.chaos.cluster.CliDriver.CommandFailed;
+import io.holdfast.chaos.cluster.ProgramCommandLines;
 import io.holdfast.node.api.ApiException;
 import io.holdfast.node.api.HistoryApi;
 import io.holdfast.node.api.JobView;
@@ -78,7 +78,7 @@ public final class FleetBench implements Callable<Integer> {
     @Option(names = "--json")
     private boolean json;
 
-    private final List<Row> rows = new ArrayList<>();
+    private final List<BenchResultRow> rows = new ArrayList<>();
     private final List<String> figures = new ArrayList<>();
     private final long began = System.nanoTime();
 
@@ -97,7 +97,7 @@ public final class FleetBench implements Callable<Integer> {
     @Override
     public Integer call() throws Exception {
         if (clients < 20
-                || clients > Fleet.MOST
+                || clients > ClientFleet.MOST
                 || window < 0
                 || window > 1_440
                 || idle < 0
@@ -106,15 +106,15 @@ public final class FleetBench implements Callable<Integer> {
                 || nightsBefore > 0 && window > 0) {
             tell(
                     "Expected 20 to "
-                            + Fleet.MOST
+                            + ClientFleet.MOST
                             + " clients, up to 100000 idle ones, and either a window of at most a day or nights before; see --help.");
             return CommandLine.ExitCode.USAGE;
         }
-        Training.prepare(this::tell);
+        AotTraining.prepare(this::tell);
         boolean whole = true;
         try (BenchCluster cluster = BenchCluster.start("p2-small", null);
-                Writer rest = new Writer(cluster.context());
-                Fleet fleet = new Fleet(cluster.folder(), clients)) {
+                ResourceWriter rest = new ResourceWriter(cluster.context());
+                ClientFleet fleet = new ClientFleet(cluster.folder(), clients)) {
             try {
                 night(cluster, rest, fleet);
             } catch (BenchFailed | CommandFailed | ApiException e) {
@@ -123,8 +123,8 @@ public final class FleetBench implements Callable<Integer> {
                 whole = false;
             }
         }
-        boolean ok = whole && rows.stream().allMatch(Row::ok);
-        Row.print(
+        boolean ok = whole && rows.stream().allMatch(BenchResultRow::ok);
+        BenchResultRow.print(
                 rows,
                 ok,
                 json,
@@ -147,13 +147,14 @@ public final class FleetBench implements Callable<Integer> {
         return ok ? CommandLine.ExitCode.OK : 1;
     }
 
-    private void night(BenchCluster cluster, Writer rest, Fleet fleet) throws Exception {
-        Commands holdfast = cluster.commands();
+    private void night(BenchCluster cluster, ResourceWriter rest, ClientFleet fleet)
+            throws Exception {
+        CliDriver holdfast = cluster.commands();
         Path hosts = fleet.lay();
         var _ = cluster.awaitWell(Site.LOCAL);
         run(holdfast, "schedule", "set", "nightly", "--cron", NEVER, "--yes");
-        addGroup(holdfast, Fleet.CRITICAL);
-        Programs programs = new Programs(cluster.folder().resolve("cluster"));
+        addGroup(holdfast, ClientFleet.CRITICAL);
+        ProgramCommandLines programs = new ProgramCommandLines(cluster.folder().resolve("cluster"));
         ProcessHandle l1 = server(programs, "l1");
         ProcessHandle d1 = server(programs, "d1");
         NodeApi local = rest.api("l1");
@@ -175,7 +176,7 @@ public final class FleetBench implements Callable<Integer> {
         for (int night = 0; night < nightsBefore; night++) {
             Instant due = nextMinute();
             plan(holdfast, "nightly", due);
-            plan(holdfast, Fleet.CRITICAL, due);
+            plan(holdfast, ClientFleet.CRITICAL, due);
             await(local, due, clients);
         }
 
@@ -195,7 +196,7 @@ public final class FleetBench implements Callable<Integer> {
                 half,
                 (double) (after.appliedIndex() - before.appliedIndex()) / half,
                 (double) (bytesAtDr(after) - bytesAtDr(before)) / half,
-                Fleet.BYTES,
+                ClientFleet.BYTES,
                 IntStream.range(0, workers.size())
                         .mapToObj(i ->
                                 ""
@@ -207,7 +208,7 @@ public final class FleetBench implements Callable<Integer> {
         double peak = peakMegabytes(l1);
         // The next leader finds that the critical clients have missed this start: they are all due
         // when it begins.
-        plan(holdfast, Fleet.CRITICAL, due);
+        plan(holdfast, ClientFleet.CRITICAL, due);
         cluster.kill(cluster.nodes(Site.LOCAL));
         fleet.kill(Site.LOCAL);
         tell("The local site is lost, with its agents");
@@ -222,15 +223,15 @@ public final class FleetBench implements Callable<Integer> {
             Thread.sleep(500); // those that are repeated
         }
 
-        FleetJobs jobs =
-                new FleetJobs(dr.jobs(new Requests.JobFilter(null, null, 2 * clients)))
+        FleetJobStats jobs =
+                new FleetJobStats(dr.jobs(new Requests.JobFilter(null, null, 2 * clients)))
                         .since(due.toEpochMilli() * 1000);
         measure(fleet, jobs, due, lost);
         rows.add(history(dr, (long) nightsBefore * clients + jobs.good().all().size()));
         rows.add(answer(holdfast, "status"));
         rows.add(answer(holdfast, "client", "list"));
         rows.add(
-                new Row(
+                new BenchResultRow(
                         "a node's memory, at its peak",
                         Math.max(peak, peakMegabytes(d1)),
                         1280,
@@ -238,7 +239,7 @@ public final class FleetBench implements Callable<Integer> {
                         "",
                         List.of("resident, with a heap of 512 MB, for a machine of 2 GB")));
         rows.add(
-                new Row(
+                new BenchResultRow(
                         "the leader's Raft folder",
                         megabytes(programs.data("d1").resolve("raft")),
                         1024,
@@ -251,7 +252,7 @@ public final class FleetBench implements Callable<Integer> {
     }
 
     /** Copies of a real client, with its keys, at addresses where nobody listens. */
-    private void addIdle(Commands holdfast, NodeApi api) throws BenchFailed {
+    private void addIdle(CliDriver holdfast, NodeApi api) throws BenchFailed {
         if (idle == 0) {
             return;
         }
@@ -291,7 +292,7 @@ public final class FleetBench implements Callable<Integer> {
     }
 
     /** With a schedule of its name, which is not due. */
-    private static void addGroup(Commands holdfast, String name) throws BenchFailed {
+    private static void addGroup(CliDriver holdfast, String name) throws BenchFailed {
         run(holdfast, "schedule", "add", name, "--cron", NEVER);
         run(
                 holdfast,
@@ -336,7 +337,7 @@ public final class FleetBench implements Callable<Integer> {
                 .reduce(Duration.ZERO, Duration::plus);
     }
 
-    private void plan(Commands holdfast, String schedule, Instant due) throws BenchFailed {
+    private void plan(CliDriver holdfast, String schedule, Instant due) throws BenchFailed {
         LocalTime at = LocalTime.ofInstant(due, ZoneOffset.UTC);
         run(
                 holdfast,
@@ -386,13 +387,13 @@ public final class FleetBench implements Callable<Integer> {
         }
     }
 
-    private void measure(Fleet fleet, FleetJobs jobs, Instant due, long lostMicros) {
-        FleetJobs atDr = jobs.since(lostMicros);
+    private void measure(ClientFleet fleet, FleetJobStats jobs, Instant due, long lostMicros) {
+        FleetJobStats atDr = jobs.since(lostMicros);
         List<JobView> failed =
                 jobs.all().stream().filter(job -> job.state() == JobView.State.FAILED).toList();
         double seconds = (jobs.good().lastEnd() - due.toEpochMilli() * 1000) / 1e6;
         rows.add(
-                new Row(
+                new BenchResultRow(
                         window == 0
                                 ? "10,000 backups at this rate, the failover counted in"
                                 : "from the window's opening to the last backup's end",
@@ -410,9 +411,9 @@ public final class FleetBench implements Callable<Integer> {
                                         seconds,
                                         jobs.all().size(),
                                         atDr.all().size()))));
-        FleetJobs critical = atDr.good().critical(true);
+        FleetJobStats critical = atDr.good().critical(true);
         rows.add(
-                new Row(
+                new BenchResultRow(
                         "from 'failover' until every critical client is done",
                         (critical.lastEnd() - lostMicros) / 1e6,
                         300,
@@ -424,7 +425,7 @@ public final class FleetBench implements Callable<Integer> {
                                         + atDr.aheadOfCritical()
                                         + " others began before the last of them")));
         rows.add(
-                new Row(
+                new BenchResultRow(
                         "most jobs open at once",
                         jobs.since(lostMicros).mostAtOnce(_ -> 0),
                         32,
@@ -435,7 +436,7 @@ public final class FleetBench implements Callable<Integer> {
                                         + PLACES
                                         + " have a place")));
         rows.add(
-                new Row(
+                new BenchResultRow(
                         "most jobs open at once in one network",
                         jobs.mostAtOnce(fleet::network),
                         PER_NETWORK,
@@ -444,7 +445,7 @@ public final class FleetBench implements Callable<Integer> {
                         List.of()));
         if (window == 0) {
             rows.add(
-                    new Row(
+                    new BenchResultRow(
                             "share of the owner of half of all clients",
                             jobs.critical(false).shareOfLargeOwner(fleet, clients / 4),
                             30,
@@ -452,19 +453,19 @@ public final class FleetBench implements Callable<Integer> {
                             "",
                             List.of(
                                     "in the first quarter of the night; an even one among "
-                                            + Fleet.OWNERS
+                                            + ClientFleet.OWNERS
                                             + " owners is 20 %")));
         }
     }
 
     /** The history is written some seconds after the record. */
-    private Row history(NodeApi dr, long good) throws InterruptedException {
+    private BenchResultRow history(NodeApi dr, long good) throws InterruptedException {
         long counted = 0;
         for (int tries = 0; tries < 12 && counted != good; tries++) {
             Thread.sleep(5_000);
             counted = dr.history(new HistoryApi.Period(null, 2)).total().good();
         }
-        return new Row(
+        return new BenchResultRow(
                 "backups that the sums by day have wrong",
                 Math.abs(good - counted),
                 0.5,
@@ -478,7 +479,7 @@ public final class FleetBench implements Callable<Integer> {
     }
 
     /** As people run it. */
-    private static Row answer(Commands holdfast, String... words) throws Exception {
+    private static BenchResultRow answer(CliDriver holdfast, String... words) throws Exception {
         List<String> command =
                 new ArrayList<>(
                         List.of(
@@ -503,7 +504,7 @@ public final class FleetBench implements Callable<Integer> {
             whole.add((System.nanoTime() - from) / 1e6);
             warm.add(run(holdfast, words) * 1000);
         }
-        return new Row(
+        return new BenchResultRow(
                 "'" + String.join(" ", words) + "', median of 5",
                 Percentile.of(whole, 50),
                 1000,
@@ -517,16 +518,16 @@ public final class FleetBench implements Callable<Integer> {
     }
 
     /** Any command. @return the seconds that it took */
-    private static double run(Commands holdfast, String... words) throws BenchFailed {
+    private static double run(CliDriver holdfast, String... words) throws BenchFailed {
         long from = System.nanoTime();
-        Commands.Said said = holdfast.say(words);
+        CliDriver.Result said = holdfast.say(words);
         if (said.exit() != ExitCode.DONE && said.exit() != ExitCode.NEEDS) {
             throw new BenchFailed("holdfast " + String.join(" ", words) + ": " + said.err());
         }
         return (System.nanoTime() - from) / 1e9;
     }
 
-    private static ProcessHandle server(Programs programs, String node) {
+    private static ProcessHandle server(ProgramCommandLines programs, String node) {
         String config = programs.serverConfig(node).toString();
         return ProcessHandle.current()
                 .children()

@@ -1,13 +1,13 @@
 package io.holdfast.chaos.bench;
 
 import com.fasterxml.jackson.databind.json.JsonMapper;
+import io.holdfast.chaos.cluster.CliDriver;
+import io.holdfast.chaos.cluster.CliDriver.CommandFailed;
 import io.holdfast.chaos.cluster.ClusterProcesses;
-import io.holdfast.chaos.cluster.Commands;
-import io.holdfast.chaos.cluster.Commands.CommandFailed;
-import io.holdfast.chaos.cluster.InProcess;
-import io.holdfast.chaos.cluster.Launch;
-import io.holdfast.chaos.cluster.Programs;
-import io.holdfast.chaos.workload.TreeChanges;
+import io.holdfast.chaos.cluster.InProcessCli;
+import io.holdfast.chaos.cluster.ProgramCommandLines;
+import io.holdfast.chaos.cluster.ProgramLauncher;
+import io.holdfast.chaos.workload.TreeMutator;
 import io.holdfast.node.api.JobView;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -50,8 +50,9 @@ public final class PoolBench implements Callable<Integer> {
     private final Path folder = Files.createTempDirectory("holdfast-bench-");
     private final ClusterProcesses processes =
             new ClusterProcesses(folder.resolve("logs"), () -> BenchCluster.delete(folder));
-    private final Programs programs = new Programs(folder.resolve("cluster"));
-    private final Commands holdfast = new Commands(new InProcess(), _ -> {}, programs.cluster());
+    private final ProgramCommandLines programs = new ProgramCommandLines(folder.resolve("cluster"));
+    private final CliDriver holdfast =
+            new CliDriver(new InProcessCli(), _ -> {}, programs.cluster());
     private final List<String> members = new ArrayList<>();
     private final List<Result> results = new ArrayList<>();
     private long files;
@@ -99,7 +100,7 @@ public final class PoolBench implements Callable<Integer> {
                     .names()
                     .forEach(name ->
                             processes
-                                    .tail(name, Ground.TAIL)
+                                    .tail(name, BenchEnvironment.TAIL)
                                     .forEach(line -> System.err.println(name + ": " + line)));
             System.err.println("FAILED: " + e.getMessage());
             ok = false;
@@ -122,7 +123,7 @@ public final class PoolBench implements Callable<Integer> {
                 Files.createDirectory(folder.resolve("tree")),
                 "--address",
                 "127.73.2.1:3456");
-        var _ = new Launch(processes, programs.cluster()).agent("big-local");
+        var _ = new ProgramLauncher(processes, programs.cluster()).agent("big-local");
         var _ =
                 await(
                         "the agent",
@@ -144,7 +145,7 @@ public final class PoolBench implements Callable<Integer> {
                             s -> s.members().stream().allMatch(m -> m.appliedIndex() > 0));
             long began = System.nanoTime();
             holdfast.setStorages(members);
-            Commands.Pool pool =
+            CliDriver.Pool pool =
                     await(
                                     "a steady pool",
                                     holdfast::pools,
@@ -161,17 +162,17 @@ public final class PoolBench implements Callable<Integer> {
                             now,
                             now / one,
                             pool.members().stream()
-                                            .mapToInt(Commands.Pool.Member::partitions)
+                                            .mapToInt(CliDriver.Pool.Member::partitions)
                                             .max()
                                             .orElseThrow()
                                     / (double)
                                             pool.members().stream()
-                                                    .mapToInt(Commands.Pool.Member::partitions)
+                                                    .mapToInt(CliDriver.Pool.Member::partitions)
                                                     .sum(),
                             change,
                             pool.members().stream()
                                             .filter(m -> !before.contains(m.node()))
-                                            .mapToLong(Commands.Pool.Member::bytes)
+                                            .mapToLong(CliDriver.Pool.Member::bytes)
                                             .sum()
                                     / MB,
                             resident()));
@@ -197,7 +198,7 @@ public final class PoolBench implements Callable<Integer> {
         BenchCluster.delete(tree);
         long count = rate * MB * time * members.size() / FILE_BYTES;
         for (long n = 0; n < count; n++) {
-            TreeChanges.writeRandom(
+            TreeMutator.writeRandom(
                     Files.createDirectories(tree.resolve("d" + n / 500)).resolve("f" + n),
                     FILE_BYTES,
                     files++);

@@ -4,8 +4,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.holdfast.chaos.cluster.ClusterBackend.Machine;
+import io.holdfast.chaos.fault.FaultAssumptions;
 import io.holdfast.chaos.fault.FaultUnavailable;
-import io.holdfast.chaos.fault.Required;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.net.NetworkInterface;
@@ -42,7 +42,7 @@ abstract class ClusterBackendContract {
 
     @BeforeEach
     void twoMachines() throws Exception {
-        backend = Required.orSkip(() -> create(folder));
+        backend = FaultAssumptions.orSkip(() -> create(folder));
         backend.add(machine("a", List.of(A, "10.10.11.45")));
         backend.add(machine("b", List.of(B)));
     }
@@ -72,7 +72,7 @@ abstract class ClusterBackendContract {
                                 "-XX:TieredStopAtLevel=1",
                                 "-cp",
                                 System.getProperty("java.class.path"),
-                                Probe.class.getName()));
+                                ProbeMain.class.getName()));
         all.addAll(List.of(args));
         return all;
     }
@@ -139,7 +139,7 @@ abstract class ClusterBackendContract {
         backend.start(List.of("c"));
         await(() -> calls("c", A));
         assertThat(roundTrip("c", A).median()).as("before").isLessThan(SHORT);
-        Required.orSkip(() -> {
+        FaultAssumptions.orSkip(() -> {
             backend.delay(List.of("a", "c"), List.of("b"), ONE_WAY);
             return true;
         });
@@ -161,7 +161,7 @@ abstract class ClusterBackendContract {
     @Test
     void aLongLineIsCutAsAnyOther() throws Exception {
         start();
-        Required.orSkip(() -> {
+        FaultAssumptions.orSkip(() -> {
             backend.delay(List.of("a"), List.of("b"), ONE_WAY);
             return true;
         });
@@ -215,7 +215,8 @@ abstract class ClusterBackendContract {
         start();
         said(
                 backend.beside(
-                        "b", List.of("bash", "-c", "printf x > /dev/tcp/" + A + "/" + Probe.PORT)));
+                        "b",
+                        List.of("bash", "-c", "printf x > /dev/tcp/" + A + "/" + ProbeMain.PORT)));
         await(() -> backend.endings("a").size() == 1);
         assertThat(backend.endings("a").getFirst().exit()).isEqualTo(70);
         await(() -> calls("b", A));
@@ -244,7 +245,7 @@ abstract class ClusterBackendContract {
         Path disk = folder.resolve("disks").resolve("a");
         Files.createDirectories(disk.resolve("deep"));
         Files.writeString(disk.resolve("deep").resolve("file"), "text");
-        Required.orSkip(() -> {
+        FaultAssumptions.orSkip(() -> {
             backend.limitDisk("a", 1 << 20);
             return true;
         });
@@ -260,7 +261,7 @@ abstract class ClusterBackendContract {
 
     @Test
     void aClockOfItsOwn() throws Exception {
-        Required.orSkip(() -> {
+        FaultAssumptions.orSkip(() -> {
             backend.ownClock("a");
             return true;
         });
@@ -281,7 +282,7 @@ abstract class ClusterBackendContract {
                                         "exec 3<>/dev/tcp/"
                                                 + address
                                                 + "/"
-                                                + Probe.PORT
+                                                + ProbeMain.PORT
                                                 + "; printf '?' >&3; cat <&3")));
         return Long.parseLong(time) - System.currentTimeMillis() / 1000;
     }

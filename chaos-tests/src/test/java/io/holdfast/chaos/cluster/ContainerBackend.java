@@ -30,7 +30,7 @@ import org.testcontainers.containers.startupcheck.StartupCheckStrategy;
 /**
  * Machines as containers of the shipped images, by Testcontainers; each /16, so each site, is a network
  * of its own. A machine is a container that only holds its addresses; every start of its program is
- * another one, with the image's own entry point and user. Of a command line of {@link Programs} the
+ * another one, with the image's own entry point and user. Of a command line of {@link ProgramCommandLines} the
  * arguments count, and faults; no other program runs here. Needs {@code ops/packaging/with-images}.
  */
 public final class ContainerBackend implements ClusterBackend {
@@ -53,8 +53,8 @@ public final class ContainerBackend implements ClusterBackend {
     private static final class Host {
         final Machine machine;
         final Shipped holder;
-        final Disk disk;
-        final List<Ending> endings = new ArrayList<>();
+        final MachineDisk disk;
+        final List<ProgramExit> endings = new ArrayList<>();
         @Nullable Shipped program;
         int starts;
         boolean wanted;
@@ -62,7 +62,7 @@ public final class ContainerBackend implements ClusterBackend {
         Host(Machine machine, Shipped holder) {
             this.machine = machine;
             this.holder = holder;
-            this.disk = new Disk(machine.disk());
+            this.disk = new MachineDisk(machine.disk());
         }
     }
 
@@ -192,7 +192,7 @@ public final class ContainerBackend implements ClusterBackend {
                 if (!host.wanted || host.starts != start) {
                     return;
                 }
-                host.endings.add(new Ending(exit, log(machine).orElseThrow()));
+                host.endings.add(new ProgramExit(exit, log(machine).orElseThrow()));
             }
             Thread.sleep(Duration.ofSeconds(1));
             synchronized (this) {
@@ -292,7 +292,7 @@ public final class ContainerBackend implements ClusterBackend {
     }
 
     @Override
-    public synchronized List<Ending> endings(String machine) {
+    public synchronized List<ProgramExit> endings(String machine) {
         return List.copyOf(host(machine).endings);
     }
 

@@ -3,7 +3,7 @@ package io.holdfast.chaos.compare;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
-import io.holdfast.chaos.compare.Difference.Kind;
+import io.holdfast.chaos.compare.TreeDifference.Kind;
 import java.io.IOException;
 import java.io.RandomAccessFile;
 import java.net.URI;
@@ -62,8 +62,8 @@ class TreeComparerTest {
     }
 
     private void finds(Kind kind, String path) throws IOException {
-        List<Difference> found = compare().differences();
-        assertThat(found).extracting(Difference::kind).containsExactly(kind);
+        List<TreeDifference> found = compare().differences();
+        assertThat(found).extracting(TreeDifference::kind).containsExactly(kind);
         assertThat(found.getFirst().path()).isEqualTo(path);
         assertThat(found.getFirst().toString()).startsWith(path + ": ");
     }
@@ -173,7 +173,7 @@ class TreeComparerTest {
                 .setTimes(DAY, null, null);
         finds(Kind.MTIME, "link");
         Files.setLastModifiedTime(right.resolve("sub/deep"), DAY);
-        assertThat(compare().differences()).extracting(Difference::path).contains("sub/deep");
+        assertThat(compare().differences()).extracting(TreeDifference::path).contains("sub/deep");
     }
 
     @Test
@@ -236,9 +236,11 @@ class TreeComparerTest {
                     Files.writeString(copy, "first");
                     Files.setLastModifiedTime(copy, time);
                 });
-        List<Difference> found = compare().differences();
-        assertThat(found).extracting(Difference::kind).containsOnly(Kind.HARD_LINK);
-        assertThat(found).extracting(Difference::path).containsExactly("a.txt", "sub/deep/also-a");
+        List<TreeDifference> found = compare().differences();
+        assertThat(found).extracting(TreeDifference::kind).containsOnly(Kind.HARD_LINK);
+        assertThat(found)
+                .extracting(TreeDifference::path)
+                .containsExactly("a.txt", "sub/deep/also-a");
     }
 
     @Test
@@ -295,9 +297,9 @@ class TreeComparerTest {
                         0,
                         file.attributes(),
                         java.util.Optional.of("Permission denied")));
-        List<Difference> found =
+        List<TreeDifference> found =
                 new TreeComparer(0, 0).compare(new TreeDigest(entries), whole).differences();
-        assertThat(found).extracting(Difference::kind).containsExactly(Kind.UNREAD);
+        assertThat(found).extracting(TreeDifference::kind).containsExactly(Kind.UNREAD);
         assertThat(found.getFirst().expected()).isEqualTo("Permission denied");
     }
 
@@ -336,7 +338,7 @@ class TreeComparerTest {
                         "owner of files that belong to others (only root can restore it): 9");
         TreeComparer.Report asRoot = new TreeComparer(0, 0).compare(new TreeDigest(foreign), whole);
         assertThat(asRoot.differences())
-                .extracting(Difference::kind)
+                .extracting(TreeDifference::kind)
                 .contains(Kind.OWNER, Kind.XATTR);
     }
 

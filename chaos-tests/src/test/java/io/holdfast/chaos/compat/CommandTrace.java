@@ -40,7 +40,8 @@ final class CommandTrace {
             Set.of("ApiJson.pretty", "ObjectMapper.writeValueAsString", "Json.strings");
 
     /** Classes whose int constants are exit codes. */
-    private static final Set<String> EXIT_CODES = Set.of("ExitCode", "AgentJoin", "NotJoined");
+    private static final Set<String> EXIT_CODES =
+            Set.of("ExitCode", "AgentJoinCommand", "JoinException");
 
     /** An expression, with the arguments that its method was called with. */
     private record Value(TreePath path, Map<Element, Value> arguments) {

@@ -2,7 +2,7 @@ package io.holdfast.chaos.compat;
 
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.node.ObjectNode;
-import io.holdfast.agent.join.AgentJoin;
+import io.holdfast.agent.join.AgentJoinCommand;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -38,7 +38,7 @@ record ReleaseRecord(Set<String> commands, JsonNode json) {
         Map<String, CommandSpec> specs = CommandSyntax.commands();
         SortedSet<String> commands = CommandSyntax.describe(specs, scratch);
         Map<String, Class<?>> classes =
-                new TreeMap<>(Map.of("holdfast-agent join", AgentJoin.class));
+                new TreeMap<>(Map.of("holdfast-agent join", AgentJoinCommand.class));
         specs.forEach((name, spec) -> {
             if (spec.userObject() instanceof Callable<?> || spec.userObject() instanceof Runnable) {
                 classes.put(name, spec.userObject().getClass());

@@ -3,11 +3,11 @@ package io.holdfast.chaos.drill;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.holdfast.chaos.bench.FaultAgent;
-import io.holdfast.chaos.cluster.Commands;
-import io.holdfast.chaos.cluster.Commands.CommandFailed;
-import io.holdfast.chaos.cluster.Programs;
+import io.holdfast.chaos.cluster.CliDriver;
+import io.holdfast.chaos.cluster.CliDriver.CommandFailed;
+import io.holdfast.chaos.cluster.ProgramCommandLines;
 import io.holdfast.chaos.compare.TreeDigest;
-import io.holdfast.chaos.workload.TreeChanges;
+import io.holdfast.chaos.workload.TreeMutator;
 import io.holdfast.node.api.JobView;
 import io.holdfast.node.api.PieceView;
 import io.holdfast.node.api.Protection;
@@ -133,7 +133,7 @@ class BadDaysIT {
         String heir = active == Site.LOCAL ? "d1" : "l1";
         String fatal = ON_THE_WAY.get(random.nextInt(ON_THE_WAY.size()));
         cluster.processes.kill(List.of(heir));
-        Programs programs = cluster.launch.programs();
+        ProgramCommandLines programs = cluster.launch.programs();
         cluster.processes.start(
                 heir, FaultAgent.server(programs, heir, "site=" + fatal), programs.cluster());
         cluster.awaitStatus(s -> s.replication().equals("SYNC"));
@@ -206,7 +206,7 @@ class BadDaysIT {
 
     private TreeDigest changed(SmallCluster cluster) throws IOException {
         String label = "day" + ++changes;
-        new TreeChanges(cluster.source, label, random.nextLong()).apply(20);
+        new TreeMutator(cluster.source, label, random.nextLong()).apply(20);
         return TreeDigest.of(cluster.source);
     }
 
@@ -260,7 +260,7 @@ class BadDaysIT {
                     start(cluster, List.of(server));
                 }
             }
-            Commands.Said answer = cluster.holdfast.say(command);
+            CliDriver.Result answer = cluster.holdfast.say(command);
             said.add(String.join(" ", command) + " -> " + answer.exit() + " " + answer.err());
             try {
                 if (isActive(cluster.holdfast.status(), wanted)) {
@@ -271,7 +271,7 @@ class BadDaysIT {
             }
             Matcher advice = ADVICE.matcher(answer.err());
             while (answer.exit() != 0 && advice.find()) {
-                Commands.Said followed = follow(cluster, advice.group(1));
+                CliDriver.Result followed = follow(cluster, advice.group(1));
                 said.add(advice.group(1) + " -> " + followed.exit() + " " + followed.err());
                 assertThat(followed.exit()).as(String.join("\n", said)).isNotEqualTo(2);
             }
@@ -282,7 +282,7 @@ class BadDaysIT {
     }
 
     /** Types the longest beginning of a sentence that is a command, and says yes to it. */
-    private static Commands.Said follow(SmallCluster cluster, String sentence) {
+    private static CliDriver.Result follow(SmallCluster cluster, String sentence) {
         List<String> words = new ArrayList<>();
         for (String word : sentence.split(" ")) {
             String bare = word.replaceFirst("[.,;:)'\"]+$", "");
@@ -291,7 +291,7 @@ class BadDaysIT {
                 break;
             }
         }
-        Commands.Said last = new Commands.Said(2, "", "no command");
+        CliDriver.Result last = new CliDriver.Result(2, "", "no command");
         for (int length = words.size(); length > 0 && last.exit() == 2; length--) {
             List<String> typed = new ArrayList<>(words.subList(0, length));
             typed.add("--yes");

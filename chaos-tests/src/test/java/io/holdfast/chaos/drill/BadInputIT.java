@@ -7,17 +7,17 @@ import static org.assertj.core.api.Assertions.fail;
 import com.fasterxml.jackson.databind.ObjectMapper;
 import com.fasterxml.jackson.databind.node.ArrayNode;
 import com.fasterxml.jackson.databind.node.ObjectNode;
+import io.holdfast.chaos.cluster.AotTraining;
+import io.holdfast.chaos.cluster.CliDriver;
+import io.holdfast.chaos.cluster.CliDriver.CommandFailed;
 import io.holdfast.chaos.cluster.ClusterProcesses;
-import io.holdfast.chaos.cluster.Commands;
-import io.holdfast.chaos.cluster.Commands.CommandFailed;
-import io.holdfast.chaos.cluster.InProcess;
-import io.holdfast.chaos.cluster.Launch;
-import io.holdfast.chaos.cluster.Training;
+import io.holdfast.chaos.cluster.InProcessCli;
+import io.holdfast.chaos.cluster.ProgramLauncher;
 import io.holdfast.chaos.compare.TreeComparer;
 import io.holdfast.chaos.compare.TreeDigest;
+import io.holdfast.chaos.fault.FaultAssumptions;
 import io.holdfast.chaos.fault.FaultUnavailable;
-import io.holdfast.chaos.fault.Required;
-import io.holdfast.chaos.workload.TreeChanges;
+import io.holdfast.chaos.workload.TreeMutator;
 import io.holdfast.node.api.JobView;
 import io.holdfast.node.api.PieceView;
 import io.holdfast.node.api.StatusView;
@@ -63,16 +63,16 @@ class BadInputIT {
     private static final long PATIENCE_SECONDS = 240;
     private static final long FIRST_BIG_BYTES = 192L << 20;
     private static final int BIG_ATTEMPTS = 4;
-    private static final String CLIENT = Topology.CRITICAL;
-    private static final String AGENT = Topology.agent(Topology.CRITICAL_AGENT);
+    private static final String CLIENT = DrillTopology.CRITICAL;
+    private static final String AGENT = DrillTopology.agent(DrillTopology.CRITICAL_AGENT);
     private static final String EPOCH = "1.local";
     private static final ObjectMapper JSON = new ObjectMapper();
 
     @TempDir static Path folder;
 
     private static ClusterProcesses processes;
-    private static Launch launch;
-    private static Commands holdfast;
+    private static ProgramLauncher launch;
+    private static CliDriver holdfast;
     private static Path cluster;
     private static Path data;
     private static Path passphrase;
@@ -87,7 +87,7 @@ class BadInputIT {
 
     @BeforeAll
     static void startTheCluster() throws Exception {
-        Topology topology = Topology.of("p2-small");
+        DrillTopology topology = DrillTopology.of("p2-small");
         awaitFreeAddresses(topology);
         cluster = folder.resolve("cluster");
         data = Files.createDirectories(folder.resolve("systems").resolve(CLIENT).resolve("data"));
@@ -97,16 +97,16 @@ class BadInputIT {
                         ((Number) Files.getAttribute(folder, "unix:gid")).longValue());
         passphrase = Files.writeString(folder.resolve("passphrase.txt"), UUID.randomUUID() + "\n");
         writeFiles();
-        Training.prepare(System.out::println);
+        AotTraining.prepare(System.out::println);
         processes = new ClusterProcesses(folder.resolve("logs"), () -> {});
-        launch = new Launch(processes, cluster);
-        holdfast = new Commands(new InProcess(), _ -> {}, cluster);
+        launch = new ProgramLauncher(processes, cluster);
+        holdfast = new CliDriver(new InProcessCli(), _ -> {}, cluster);
         holdfast.init("p2-small", passphrase);
         launch.server("l1");
         launch.server("d1");
         awaitStatus("an ACTIVE local site", s -> s.role().equals("ACTIVE") && s.leader() != null);
-        holdfast.addClient(CLIENT, data, "--address", Topology.CRITICAL_ADDRESS);
-        launch.agent(Topology.CRITICAL_AGENT);
+        holdfast.addClient(CLIENT, data, "--address", DrillTopology.CRITICAL_ADDRESS);
+        launch.agent(DrillTopology.CRITICAL_AGENT);
         awaitStatus("replication in SYNC", BadInputIT::isWell);
         earlierDigest = TreeDigest.of(data);
         earlierPiece = backUp().piece();
@@ -115,13 +115,13 @@ class BadInputIT {
     private static void writeFiles() throws IOException {
         for (int i = 0; i < 20; i++) {
             Path below = Files.createDirectories(data.resolve("folder-" + i % 4));
-            TreeChanges.writeRandom(below.resolve("file-" + i), 1 + i * 40_000L, i);
+            TreeMutator.writeRandom(below.resolve("file-" + i), 1 + i * 40_000L, i);
         }
         Files.createSymbolicLink(data.resolve("link"), Path.of("folder-1/file-1"));
     }
 
     /** Waits for another cluster on this machine to end; skips the class when it does not. */
-    private static void awaitFreeAddresses(Topology topology) throws Exception {
+    private static void awaitFreeAddresses(DrillTopology topology) throws Exception {
         long until = System.nanoTime() + TimeUnit.SECONDS.toNanos(ADDRESSES_SECONDS);
         String taken = taken(topology);
         while (!taken.isEmpty() && System.nanoTime() < until) {
@@ -129,7 +129,7 @@ class BadInputIT {
             taken = taken(topology);
         }
         String reason = taken;
-        Required.orSkip(() -> {
+        FaultAssumptions.orSkip(() -> {
             if (!reason.isEmpty()) {
                 throw new FaultUnavailable(reason);
             }
@@ -137,7 +137,7 @@ class BadInputIT {
         });
     }
 
-    private static String taken(Topology topology) {
+    private static String taken(DrillTopology topology) {
         try {
             topology.requireFreeAddresses();
             return "";
@@ -206,7 +206,7 @@ class BadInputIT {
                         "add",
                         "late",
                         "--address",
-                        Topology.OTHER_ADDRESS,
+                        DrillTopology.OTHER_ADDRESS,
                         "--source",
                         data.toString(),
                         "--passphrase-file",
@@ -228,7 +228,7 @@ class BadInputIT {
     void aSecondServerEndsBecauseThePortIsTaken() throws Exception {
         try (ClusterProcesses second =
                 new ClusterProcesses(folder.resolve("logs-second"), () -> {})) {
-            new Launch(second, cluster).server("l1");
+            new ProgramLauncher(second, cluster).server("l1");
             ClusterProcesses.Running server = second.get("l1");
             assertThat(server.process().waitFor(PATIENCE_SECONDS, TimeUnit.SECONDS)).isTrue();
             String log = Files.readString(server.log());
@@ -306,7 +306,7 @@ class BadInputIT {
     void anAgentKilledInMidJobEndsTheJobAndBacksUpAgain() throws Exception {
         JobView job = startBig("agent");
         processes.kill(List.of(AGENT));
-        launch.agent(Topology.CRITICAL_AGENT);
+        launch.agent(DrillTopology.CRITICAL_AGENT);
         JobView ended = awaitEnd(job.id());
         assertThat(ended.state()).as(ended.message()).isEqualTo(JobView.State.FAILED);
         assertThat(ended.message())
@@ -350,7 +350,7 @@ class BadInputIT {
         long bytes = FIRST_BIG_BYTES;
         for (int attempt = 1; attempt <= BIG_ATTEMPTS; attempt++) {
             Path big = data.resolve(name + ".bin");
-            TreeChanges.writeRandom(big, bytes, name.hashCode() + attempt);
+            TreeMutator.writeRandom(big, bytes, name.hashCode() + attempt);
             JobView job = holdfast.startBackup(CLIENT);
             long until = System.nanoTime() + TimeUnit.SECONDS.toNanos(PATIENCE_SECONDS);
             while (job.state() == JobView.State.OPEN && System.nanoTime() < until) {

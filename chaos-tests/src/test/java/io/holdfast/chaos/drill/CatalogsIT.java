@@ -2,12 +2,12 @@ package io.holdfast.chaos.drill;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.holdfast.chaos.cluster.AotTraining;
+import io.holdfast.chaos.cluster.CliDriver;
 import io.holdfast.chaos.cluster.ClusterProcesses;
-import io.holdfast.chaos.cluster.Commands;
-import io.holdfast.chaos.cluster.InProcess;
-import io.holdfast.chaos.cluster.Launch;
-import io.holdfast.chaos.cluster.Programs;
-import io.holdfast.chaos.cluster.Training;
+import io.holdfast.chaos.cluster.InProcessCli;
+import io.holdfast.chaos.cluster.ProgramCommandLines;
+import io.holdfast.chaos.cluster.ProgramLauncher;
 import io.holdfast.node.api.JobView;
 import io.holdfast.node.api.PieceView;
 import java.io.PrintWriter;
@@ -33,13 +33,13 @@ class CatalogsIT {
 
     @TempDir Path folder;
     private ClusterProcesses processes;
-    private Launch launch;
-    private Commands holdfast;
+    private ProgramLauncher launch;
+    private CliDriver holdfast;
     private Path passphrase;
 
     @Test
     void clientsOfSeveralCatalogsAreOneCluster() throws Exception {
-        Training.prepare(System.out::println);
+        AotTraining.prepare(System.out::println);
         try (ClusterProcesses started = new ClusterProcesses(folder.resolve("logs"), () -> {})) {
             processes = started;
             begin();
@@ -70,8 +70,8 @@ class CatalogsIT {
         Path cluster = folder.resolve("cluster");
         passphrase =
                 Files.writeString(folder.resolve("passphrase"), "correct horse battery staple\n");
-        launch = new Launch(processes, cluster);
-        holdfast = new Commands(new InProcess(), _ -> {}, cluster);
+        launch = new ProgramLauncher(processes, cluster);
+        holdfast = new CliDriver(new InProcessCli(), _ -> {}, cluster);
         holdfast.init(
                 "p2",
                 passphrase,
@@ -84,7 +84,7 @@ class CatalogsIT {
         for (String node : List.of("l1", "l2", "l3", "d1", "d2", "d3")) {
             // On a busy machine they would elect again and again.
             Files.writeString(
-                    new Programs(cluster).serverConfig(node),
+                    new ProgramCommandLines(cluster).serverConfig(node),
                     "raft:\n  electionMinMillis: 4000\n  electionMaxMillis: 6000\n",
                     StandardOpenOption.APPEND);
         }
@@ -117,7 +117,7 @@ class CatalogsIT {
         processes.kill(List.of("l2"));
         await(() ->
                 holdfast.status().members().stream().anyMatch(m -> m.leader() && m.reachable()));
-        Commands.Said listed = holdfast.say("pieces");
+        CliDriver.Result listed = holdfast.say("pieces");
         assertThat(listed.exit()).as(listed.err()).isEqualTo(6);
         assertThat(listed.out()).contains(ofDb.toString());
         assertThat(listed.err()).contains("Catalog se at " + SE_HOST, "site dr");
@@ -172,11 +172,11 @@ class CatalogsIT {
                         .anyMatch(line -> line.contains("ready for connections")));
         Path password = Files.writeString(folder.resolve("password"), "secret\n");
         Files.setPosixFilePermissions(password, PosixFilePermissions.fromString("rw-------"));
-        Path config = new Programs(folder.resolve("cluster")).serverConfig("l2");
+        Path config = new ProgramCommandLines(folder.resolve("cluster")).serverConfig("l2");
         StringWriter said = new StringWriter();
         PrintWriter both = new PrintWriter(said, true);
         int exit =
-                new InProcess()
+                new InProcessCli()
                         .run(
                                 both,
                                 both,
@@ -266,7 +266,7 @@ class CatalogsIT {
     }
 
     private String says(int exit, String... args) {
-        Commands.Said said = holdfast.say(args);
+        CliDriver.Result said = holdfast.say(args);
         assertThat(said.exit()).as(String.join(" ", args) + ": " + said.err()).isEqualTo(exit);
         return said.out();
     }
@@ -278,7 +278,7 @@ class CatalogsIT {
                 if (wish.call()) {
                     return;
                 }
-            } catch (Commands.CommandFailed notYet) {
+            } catch (CliDriver.CommandFailed notYet) {
                 // Nodes start, or elect.
             }
             Thread.sleep(500);

@@ -2,11 +2,11 @@ package io.holdfast.chaos.drill;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.holdfast.chaos.cluster.Commands;
-import io.holdfast.chaos.cluster.Commands.CommandFailed;
-import io.holdfast.chaos.cluster.Launch;
+import io.holdfast.chaos.cluster.CliDriver;
+import io.holdfast.chaos.cluster.CliDriver.CommandFailed;
+import io.holdfast.chaos.cluster.ProgramLauncher;
 import io.holdfast.chaos.compare.TreeDigest;
-import io.holdfast.chaos.workload.TreeChanges;
+import io.holdfast.chaos.workload.TreeMutator;
 import io.holdfast.node.api.GcPlanView;
 import io.holdfast.node.api.GcView;
 import io.holdfast.node.api.HoldView;
@@ -36,7 +36,7 @@ class CollectionIT {
     private static final long BIG = 5_000_000;
     private static final long GRACE_SECONDS = 3;
 
-    private static void impatient(Launch launch) throws IOException {
+    private static void impatient(ProgramLauncher launch) throws IOException {
         for (String node : List.of("l1", "d1")) {
             Path config = launch.store(node).resolve("../../node.yml").normalize();
             Files.writeString(
@@ -65,7 +65,7 @@ class CollectionIT {
 
     private static Path big(SmallCluster cluster, int n) throws IOException {
         Path file = cluster.source.resolve("big");
-        TreeChanges.writeRandom(file, BIG, 100 + n);
+        TreeMutator.writeRandom(file, BIG, 100 + n);
         return file;
     }
 
@@ -73,11 +73,11 @@ class CollectionIT {
         cluster.await(() -> onDisk(cluster.launch.store(node)), bytes -> bytes < most);
     }
 
-    private static List<UUID> listed(Commands holdfast) throws CommandFailed {
+    private static List<UUID> listed(CliDriver holdfast) throws CommandFailed {
         return holdfast.pieces().stream().map(PieceView::piece).toList();
     }
 
-    private static String policy(Commands holdfast) throws CommandFailed {
+    private static String policy(CliDriver holdfast) throws CommandFailed {
         return holdfast.retention().policies().stream()
                 .filter(p -> p.clients() > 0)
                 .map(RetentionView.Policy::name)
@@ -88,7 +88,7 @@ class CollectionIT {
     @Test
     void expiredDataGoesFromBothSitesAndNothingElse() throws Exception {
         try (SmallCluster cluster = new SmallCluster(25, CollectionIT::impatient)) {
-            Commands holdfast = cluster.holdfast;
+            CliDriver holdfast = cluster.holdfast;
             Path local = cluster.launch.store("l1");
             Path dr = cluster.launch.store("d1");
             var _ = big(cluster, 1);
@@ -157,7 +157,7 @@ class CollectionIT {
      */
     private static void localLetsGoFirst(
             SmallCluster cluster, UUID piece, TreeDigest expected, long full) throws Exception {
-        Commands holdfast = cluster.holdfast;
+        CliDriver holdfast = cluster.holdfast;
         Path local = cluster.launch.store("l1");
         Path dr = cluster.launch.store("d1");
         holdfast.setRetention(policy(holdfast), "PT1S", "P1D");
@@ -194,7 +194,7 @@ class CollectionIT {
         assertThat(holdfast.status().replication()).isEqualTo("SYNC");
     }
 
-    private static PieceView kept(Commands holdfast, UUID piece) throws CommandFailed {
+    private static PieceView kept(CliDriver holdfast, UUID piece) throws CommandFailed {
         return holdfast.pieces().stream()
                 .filter(p -> p.piece().equals(piece))
                 .findFirst()
@@ -275,7 +275,7 @@ class CollectionIT {
     private static void afterADisaster(
             SmallCluster cluster, HoldView hold, UUID held, UUID newest, TreeDigest atNewest)
             throws Exception {
-        Commands holdfast = cluster.holdfast;
+        CliDriver holdfast = cluster.holdfast;
         cluster.processes.kill(List.of("l1", "agent-crit-local"));
         cluster.await(holdfast::preflight, p -> p.verdict() == PreflightView.Verdict.ALLOWED);
         holdfast.failover();
@@ -311,7 +311,7 @@ class CollectionIT {
     @Test
     void whatAnOperatorEndedCanBeTakenBackAndALockEndsNever() throws Exception {
         try (SmallCluster cluster = new SmallCluster(27)) {
-            Commands holdfast = cluster.holdfast;
+            CliDriver holdfast = cluster.holdfast;
             UUID piece = cluster.backup();
             TreeDigest atBackup = TreeDigest.of(cluster.source);
             assertThat(holdfast.expire(piece).getFirst().canBeTakenBack()).isTrue();
@@ -332,7 +332,7 @@ class CollectionIT {
             String policy = policy(holdfast);
             assertThat(cluster.says(0, "policy", "set", policy, "--lock", "P30D", "--yes"))
                     .contains("lock none -> P30D");
-            Commands.Said shorter =
+            CliDriver.Result shorter =
                     holdfast.say("policy", "set", policy, "--lock", "P29D", "--yes");
             assertThat(shorter.err()).as("%s", shorter).contains("it is locked for P30D");
             Files.writeString(cluster.source.resolve("new"), "new");
@@ -354,7 +354,7 @@ class CollectionIT {
     @Test
     void anAbandonedSiteKeepsNothing() throws Exception {
         try (SmallCluster cluster = new SmallCluster(26, CollectionIT::impatient)) {
-            Commands holdfast = cluster.holdfast;
+            CliDriver holdfast = cluster.holdfast;
             var _ = big(cluster, 1);
             UUID first = cluster.backup();
             var _ = big(cluster, 2);

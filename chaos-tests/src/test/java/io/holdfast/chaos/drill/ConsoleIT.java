@@ -4,9 +4,9 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import com.fasterxml.jackson.databind.JsonNode;
 import com.microsoft.playwright.options.RequestOptions;
-import io.holdfast.chaos.workload.TreeChanges;
-import io.holdfast.node.console.Menu;
-import io.holdfast.web.page.Links;
+import io.holdfast.chaos.workload.TreeMutator;
+import io.holdfast.node.console.ConsoleMenu;
+import io.holdfast.web.page.PageLinks;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -21,7 +21,7 @@ import org.junit.jupiter.api.Test;
  * A cluster's life with a browser's keyboard alone: after {@code init} no command changes anything. Real processes, and a real
  * {@link Chromium}, which judges each page on the way.
  */
-class ConsoleIT extends ConsoleWalk {
+class ConsoleIT extends ConsoleFixture {
     private static final String LOCAL = "127.66.1.1";
     private static final String DR = "127.66.2.1";
     private static final String FILE = "payroll " + MARKUP;
@@ -65,7 +65,7 @@ class ConsoleIT extends ConsoleWalk {
     private void addClient() throws Exception {
         Path source = Files.createDirectory(temp.resolve("srv"));
         Files.writeString(source.resolve(FILE), "of November");
-        TreeChanges.writeRandom(source.resolve("orders.db"), 20_000_000, 1);
+        TreeMutator.writeRandom(source.resolve("orders.db"), 20_000_000, 1);
         browser.open("/start");
         browser.press("Add a client");
         browser.await("Which system");
@@ -127,11 +127,11 @@ class ConsoleIT extends ConsoleWalk {
         browser.open("/dr");
         browser.press("Rehearse now");
         browser.await(browser.page.locator("a[href^='/dr/rehearsals/']"));
-        walk("normal", Menu.ITEMS.stream().map(Menu.Item::path).toList());
+        walk("normal", ConsoleMenu.ITEMS.stream().map(ConsoleMenu.Item::path).toList());
         walk(
                 "normal",
                 List.of("/clients/db1", "/account", "/restore?client=db1", "/do/client/set?0=db1"));
-        assertThat(browser.open(Links.client(MARKUP))).isEqualTo(404);
+        assertThat(browser.open(PageLinks.client(MARKUP))).isEqualTo(404);
         browser.look("not-found");
         browser.page.keyboard().press("/");
         browser.page.keyboard().type("db1");
@@ -163,7 +163,7 @@ class ConsoleIT extends ConsoleWalk {
         browser.await("DR has taken over");
         browser.look("taken-over");
         walk("at-dr", List.of("/", "/dr", "/cluster", "/storage"));
-        for (Menu.Item item : Menu.ITEMS) {
+        for (ConsoleMenu.Item item : ConsoleMenu.ITEMS) {
             assertThat(browser.open(item.path())).as(item.name()).isEqualTo(200);
         }
     }
@@ -202,12 +202,12 @@ class ConsoleIT extends ConsoleWalk {
         browser.open("/account");
         browser.press("Sign out");
         choosePassword(link);
-        for (Menu.Item item : Menu.ITEMS) {
+        for (ConsoleMenu.Item item : ConsoleMenu.ITEMS) {
             assertThat(browser.open(item.path())).as(item.name()).isLessThan(500);
         }
         browser.open("/account");
         String token =
-                "csrf=" + Links.part(browser.page.locator("[name=csrf]").first().inputValue());
+                "csrf=" + PageLinks.part(browser.page.locator("[name=csrf]").first().inputValue());
         Map<String, String> forms = new TreeMap<>(browser.forms);
         forms.keySet().removeIf(to -> to.matches(".*/(login|logout|account).*"));
         assertThat(forms.keySet().toString())

@@ -14,7 +14,7 @@ import io.holdfast.standard.Endpoint;
 import io.holdfast.standard.Uuid7;
 import io.holdfast.transport.auth.TlsIdentity;
 import io.holdfast.transport.tls.TlsMaterial;
-import io.holdfast.web.page.Links;
+import io.holdfast.web.page.PageLinks;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.net.ServerSocket;
@@ -36,7 +36,7 @@ import javax.crypto.spec.SecretKeySpec;
 import org.junit.jupiter.api.Test;
 
 /** The states of the console that {@link ConsoleIT} does not come by. Commands set the scene; the browser does the rest. */
-class ConsoleStatesIT extends ConsoleWalk {
+class ConsoleStatesIT extends ConsoleFixture {
     private static final String LOCAL = "127.66.3.1";
     private static final String DR = "127.66.4.1";
     private static final String CLIENT = "db1";
@@ -123,7 +123,7 @@ class ConsoleStatesIT extends ConsoleWalk {
             socket.bind(UnixDomainSocketAddress.of(temp.resolve("socket")));
         }
         Files.move(temp.resolve("socket"), temp.resolve(SOURCE).resolve(MARKUP));
-        browser.open(Links.client(CLIENT));
+        browser.open(PageLinks.client(CLIENT));
         browser.press("Back up now");
         browser.await("was copied to both sites");
         browser.await(browser.page.getByRole(AriaRole.LOG).getByText(MARKUP));
@@ -142,7 +142,7 @@ class ConsoleStatesIT extends ConsoleWalk {
         browser.open("/");
         browser.await(browser.control("See why"));
         addClientCalled(MARKUP);
-        walk("failed", List.of("/", "/jobs", "/alerts", Links.client(MARKUP), "/clients"));
+        walk("failed", List.of("/", "/jobs", "/alerts", PageLinks.client(MARKUP), "/clients"));
         assertThat(browser.page.locator("main").innerText()).contains(MARKUP);
     }
 
@@ -207,7 +207,7 @@ class ConsoleStatesIT extends ConsoleWalk {
 
     private void reject() {
         become("ada");
-        browser.open(Links.to("/do/client/retire", "0", MARKUP));
+        browser.open(PageLinks.to("/do/client/retire", "0", MARKUP));
         browser.press("Retire a client");
         browser.await(browser.control("Approvals"));
         browser.look("approval-asked");
@@ -261,7 +261,7 @@ class ConsoleStatesIT extends ConsoleWalk {
     }
 
     private void useSingleSignOn() throws Exception {
-        try (Provider provider = new Provider()) {
+        try (TestOidcProvider provider = new TestOidcProvider()) {
             Files.writeString(temp.resolve("authority"), provider.authority);
             ask(
                     "sso set "
@@ -295,7 +295,7 @@ class ConsoleStatesIT extends ConsoleWalk {
         browser.open("/");
         browser.await(browser.page.locator("#needs").getByText("its next backup will fail"));
         browser.look("agent-silent");
-        browser.open(Links.client(CLIENT));
+        browser.open(PageLinks.client(CLIENT));
         browser.await(browser.page.getByText("its next backup will fail"));
         browser.look("agent-silent-client");
     }

@@ -2,15 +2,15 @@ package io.holdfast.chaos.drill;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.holdfast.chaos.cluster.Commands;
-import io.holdfast.chaos.cluster.Commands.CommandFailed;
-import io.holdfast.chaos.cluster.Launch;
+import io.holdfast.chaos.cluster.CliDriver;
+import io.holdfast.chaos.cluster.CliDriver.CommandFailed;
+import io.holdfast.chaos.cluster.ProgramLauncher;
 import io.holdfast.chaos.compare.TreeDigest;
 import io.holdfast.chaos.fault.BitFlip;
 import io.holdfast.chaos.fault.DiskFull;
+import io.holdfast.chaos.fault.FaultAssumptions;
 import io.holdfast.chaos.fault.FaultUnavailable;
-import io.holdfast.chaos.fault.Required;
-import io.holdfast.chaos.workload.TreeChanges;
+import io.holdfast.chaos.workload.TreeMutator;
 import io.holdfast.node.api.JobView;
 import io.holdfast.node.api.PieceView;
 import io.holdfast.node.api.Protection;
@@ -55,7 +55,7 @@ class DamagedStorageIT {
         goodPiece = full.piece();
     }
 
-    private void limitTheStore(Launch launch) throws IOException {
+    private void limitTheStore(ProgramLauncher launch) throws IOException {
         try {
             storeDisk = DiskFull.mount(Files.createDirectories(launch.store("l1")), STORE_BYTES);
         } catch (FaultUnavailable e) {
@@ -87,7 +87,7 @@ class DamagedStorageIT {
     @Order(1)
     void aFullDiskAtTheStorage() throws Exception {
         DiskFull disk =
-                Required.orSkip(() -> {
+                FaultAssumptions.orSkip(() -> {
                     DiskFull mounted = storeDisk;
                     if (mounted == null) {
                         throw new FaultUnavailable(noDisk);
@@ -95,7 +95,7 @@ class DamagedStorageIT {
                     return mounted;
                 });
         disk.fill(60 << 20);
-        TreeChanges.writeRandom(cluster.source.resolve("too-big.bin"), 120L << 20, 8);
+        TreeMutator.writeRandom(cluster.source.resolve("too-big.bin"), 120L << 20, 8);
         JobView job = cluster.ended(cluster.holdfast.startBackup(CLIENT).id());
         assertThat(job.state()).isEqualTo(JobView.State.FAILED);
         assertThat(job.message()).containsIgnoringCase("space");
@@ -117,7 +117,7 @@ class DamagedStorageIT {
         allIsWell("after-flip");
         // Damage that no restore met would be found, and put back, while the next test looks for
         // its own.
-        Commands.Said read = cluster.holdfast.say("verify", "--heal");
+        CliDriver.Result read = cluster.holdfast.say("verify", "--heal");
         assertThat(read.exit()).as(read.err()).isZero();
     }
 
@@ -131,7 +131,7 @@ class DamagedStorageIT {
         try {
             // More than may be on its way to a site that reads nothing: that part would arrive
             // later.
-            TreeChanges.writeRandom(cluster.source.resolve("not-at-dr-yet.bin"), 40L << 20, 9);
+            TreeMutator.writeRandom(cluster.source.resolve("not-at-dr-yet.bin"), 40L << 20, 9);
             JobView job = cluster.holdfast.backup(CLIENT, false);
             assertThat(job.protection()).isEqualTo(Protection.UNPROTECTED);
             damaged = job.piece();

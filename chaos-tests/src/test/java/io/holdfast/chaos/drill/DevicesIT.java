@@ -3,8 +3,8 @@ package io.holdfast.chaos.drill;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.sun.net.httpserver.HttpServer;
-import io.holdfast.chaos.cluster.Commands;
-import io.holdfast.chaos.cluster.Programs;
+import io.holdfast.chaos.cluster.CliDriver;
+import io.holdfast.chaos.cluster.ProgramCommandLines;
 import io.holdfast.node.api.JobView;
 import io.holdfast.node.api.PieceView;
 import io.holdfast.node.api.Protection;
@@ -145,7 +145,7 @@ class DevicesIT {
                         address);
         assertThat(said).contains("data/settings.json").doesNotContain("SUSPENDED");
         Path data =
-                new Programs(cluster.folder.resolve("cluster"))
+                new ProgramCommandLines(cluster.folder.resolve("cluster"))
                         .agentConfig(name + "-local")
                         .resolveSibling("data");
         Files.writeString(Files.createDirectories(data).resolve("settings.json"), settings);
@@ -262,7 +262,7 @@ class DevicesIT {
     }
 
     private String stops(int exit, String... command) {
-        Commands.Said said = cluster.holdfast.say(command);
+        CliDriver.Result said = cluster.holdfast.say(command);
         assertThat(said.exit()).as(said.err()).isEqualTo(exit);
         return said.err();
     }
@@ -349,7 +349,7 @@ class DevicesIT {
 
     private void aRevokedReferenceSetsNobody() {
         cluster.says(0, "client", "revoke", "model-north", "--reason", "stolen", "--yes");
-        Commands.Said said = cluster.holdfast.say(with("--dry-run"));
+        CliDriver.Result said = cluster.holdfast.say(with("--dry-run"));
         assertThat(said.exit()).isEqualTo(3);
         assertThat(said.err()).contains("model-north was revoked", "--at");
     }

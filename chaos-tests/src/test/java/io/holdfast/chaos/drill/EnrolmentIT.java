@@ -4,11 +4,11 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.ObjectMapper;
+import io.holdfast.chaos.cluster.AotTraining;
+import io.holdfast.chaos.cluster.CliDriver;
 import io.holdfast.chaos.cluster.ClusterProcesses;
-import io.holdfast.chaos.cluster.Commands;
-import io.holdfast.chaos.cluster.InProcess;
-import io.holdfast.chaos.cluster.Programs;
-import io.holdfast.chaos.cluster.Training;
+import io.holdfast.chaos.cluster.InProcessCli;
+import io.holdfast.chaos.cluster.ProgramCommandLines;
 import java.io.IOException;
 import java.io.PrintWriter;
 import java.io.StringWriter;
@@ -41,7 +41,7 @@ class EnrolmentIT {
 
     @Test
     void allJoinByALineAndNothingOfLocalIsNeededAfterwards() throws Exception {
-        Training.prepare(System.out::println);
+        AotTraining.prepare(System.out::println);
         processes = new ClusterProcesses(temp.resolve("logs"), () -> {});
         Path local = temp.resolve("local");
         Path dr = temp.resolve("dr");
@@ -142,7 +142,9 @@ class EnrolmentIT {
 
     private void start(Path cluster, String node) throws IOException {
         processes.start(
-                node, new Programs(cluster).server(node, "-Dholdfast.home=" + home), cluster);
+                node,
+                new ProgramCommandLines(cluster).server(node, "-Dholdfast.home=" + home),
+                cluster);
     }
 
     private String paste(JsonNode invited, String machine, int exit) throws Exception {
@@ -160,22 +162,22 @@ class EnrolmentIT {
         done(joining(invited, dir));
     }
 
-    private Commands.Said say(String command) {
+    private CliDriver.Result say(String command) {
         StringWriter out = new StringWriter();
         StringWriter err = new StringWriter();
         String before = System.setProperty("holdfast.home", home.toString());
         try {
             int exit =
-                    new InProcess()
+                    new InProcessCli()
                             .run(new PrintWriter(out), new PrintWriter(err), command.split(" "));
-            return new Commands.Said(exit, out.toString(), err.toString());
+            return new CliDriver.Result(exit, out.toString(), err.toString());
         } finally {
             System.getProperties().compute("holdfast.home", (_, _) -> before);
         }
     }
 
     private JsonNode done(String command) throws IOException {
-        Commands.Said said = say(command + " --json");
+        CliDriver.Result said = say(command + " --json");
         assertThat(said.exit()).as("%s: %s", command, said).isZero();
         return new ObjectMapper().readTree(said.out());
     }
@@ -186,7 +188,7 @@ class EnrolmentIT {
 
     private void await(String command, String word) throws InterruptedException {
         for (int left = 240; ; left--) {
-            Commands.Said said = say(command + " --json --context " + context);
+            CliDriver.Result said = say(command + " --json --context " + context);
             if (said.out().contains(word)) {
                 return;
             }

@@ -3,7 +3,7 @@ package io.holdfast.chaos.drill;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.holdfast.chaos.cluster.Commands;
+import io.holdfast.chaos.cluster.CliDriver;
 import io.holdfast.node.api.JobView;
 import io.holdfast.node.api.PieceView;
 import io.holdfast.node.api.PreflightView;
@@ -156,7 +156,7 @@ class IdentifiersIT {
                     output.replace("dedupe", "tape"),
                     filled(OUTPUT, new UUID(1, 2))
                 }) {
-            Commands.Said said =
+            CliDriver.Result said =
                     cluster.holdfast.say(
                             "job", "run", "10.10.11.22:3456?READ?" + cluster.source, wrong);
             assertThat(said.err()).contains("go to " + output, "nothing was started");
@@ -331,7 +331,7 @@ class IdentifiersIT {
         assertThat(cluster.says(6, "backup", "crit"))
                 .contains("postgres://orders has failed", "no database orders");
         assertThat(cluster.says(0, "pieces")).contains("postgres://orders (incomplete)");
-        Commands.Said restored = cluster.holdfast.say("restore", "crit:postgres://orders");
+        CliDriver.Result restored = cluster.holdfast.say("restore", "crit:postgres://orders");
         assertThat(restored.err()).contains("piece " + good, "passed over");
         assertThat(pg("orders", "SELECT count(*) FROM t")).isEqualTo("10000");
     }
@@ -351,11 +351,11 @@ class IdentifiersIT {
                 cluster.holdfast::preflight, p -> p.verdict() == PreflightView.Verdict.ALLOWED);
         cluster.holdfast.failover();
         pg("postgres", "DROP DATABASE orders");
-        Commands.Said refused = cluster.holdfast.say("restore", "crit:postgres://orders");
+        CliDriver.Result refused = cluster.holdfast.say("restore", "crit:postgres://orders");
         assertThat(refused.exit()).as(refused.toString()).isEqualTo(1);
         assertThat(refused.toString())
                 .contains("another machine", "--target 'postgres://orders?trusted'");
-        Commands.Said beside =
+        CliDriver.Result beside =
                 cluster.holdfast.say(
                         "restore",
                         "crit:postgres://orders",

@@ -2,7 +2,7 @@ package io.holdfast.chaos.drill;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.holdfast.chaos.cluster.Programs;
+import io.holdfast.chaos.cluster.ProgramCommandLines;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
@@ -18,7 +18,7 @@ final class Installation implements AutoCloseable {
     Installation(Path temp) throws Exception {
         this.temp = temp;
         home = temp.resolve("installation");
-        List<String> agent = new Programs(temp).agent("");
+        List<String> agent = new ProgramCommandLines(temp).agent("");
         Path launcher =
                 Files.createDirectories(home.resolve("holdfast-agent/bin"))
                         .resolve("holdfast-agent");

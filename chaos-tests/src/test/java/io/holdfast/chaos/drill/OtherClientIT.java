@@ -2,7 +2,7 @@ package io.holdfast.chaos.drill;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.holdfast.chaos.cluster.Commands;
+import io.holdfast.chaos.cluster.CliDriver;
 import io.holdfast.chaos.compare.TreeComparer;
 import io.holdfast.chaos.compare.TreeDigest;
 import io.holdfast.node.api.JobView;
@@ -16,7 +16,7 @@ class OtherClientIT {
     @Test
     void onlyThePassphraseGivesOneClientsDataToAnother() throws Exception {
         try (SmallCluster cluster = new SmallCluster(27)) {
-            Commands holdfast = cluster.holdfast;
+            CliDriver holdfast = cluster.holdfast;
             TreeDigest digest = TreeDigest.of(cluster.source);
             UUID piece = cluster.backup();
             Path own = Files.createDirectories(cluster.folder.resolve("web"));
@@ -30,7 +30,7 @@ class OtherClientIT {
             String[] restore = {
                 "restore", piece.toString(), "--to", "web", "--target", target.toString()
             };
-            Commands.Said unasked = holdfast.say(restore);
+            CliDriver.Result unasked = holdfast.say(restore);
             assertThat(unasked.exit()).isEqualTo(2);
             assertThat(unasked.err()).contains("A passphrase is needed", "--passphrase-file");
             assertThat(target).doesNotExist();

@@ -2,9 +2,9 @@ package io.holdfast.chaos.drill;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.holdfast.chaos.cluster.Launch;
+import io.holdfast.chaos.cluster.ProgramLauncher;
 import io.holdfast.chaos.compare.TreeDigest;
-import io.holdfast.chaos.workload.TreeChanges;
+import io.holdfast.chaos.workload.TreeMutator;
 import io.holdfast.node.api.StatusView;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -19,7 +19,7 @@ import org.junit.jupiter.api.Test;
 class PoolIT {
     private static final long BIG = 12_000_000;
 
-    private static void impatient(Launch launch, String node) throws IOException {
+    private static void impatient(ProgramLauncher launch, String node) throws IOException {
         Files.writeString(
                 launch.store(node).resolve("../../node.yml").normalize(),
                 """
@@ -69,7 +69,7 @@ class PoolIT {
     private record Backup(UUID piece, TreeDigest tree) {}
 
     private static Backup backup(SmallCluster c, int seed) throws Exception {
-        TreeChanges.writeRandom(c.source.resolve("big"), BIG, 1000 + seed);
+        TreeMutator.writeRandom(c.source.resolve("big"), BIG, 1000 + seed);
         return new Backup(c.backup(), TreeDigest.of(c.source));
     }
 
@@ -119,7 +119,10 @@ class PoolIT {
             c.processes.kill(List.of("l5"));
             Backup without = backup(c, 3);
             restores(c, "without", pooled, without);
-            new Runbook("lost-member.md", new HashMap<>(Map.of("86400", "300")), new Machines(c))
+            new Runbook(
+                            "lost-member.md",
+                            new HashMap<>(Map.of("86400", "300")),
+                            new RunbookMachines(c))
                     .follow();
             add(c, "d4", "dr", c.dr(8));
             members(c, "l1,l4,d1,d4");

@@ -40,10 +40,10 @@ import org.assertj.core.api.ThrowableAssert.ThrowingCallable;
 import org.junit.jupiter.api.Test;
 
 /** A data owner's days in a real {@link Chromium}, at a portal that the {@code holdfast} script has started; and what its thief gains. */
-class PortalIT extends PortalWalk {
+class PortalIT extends PortalFixture {
     private static final String HOST = "127.67.3.1";
     private static final String PORTAL = "https://" + HOST + ":8686";
-    private static final String FILE = "payroll " + ConsoleWalk.MARKUP;
+    private static final String FILE = "payroll " + ConsoleFixture.MARKUP;
 
     private String system;
 
@@ -165,7 +165,7 @@ class PortalIT extends PortalWalk {
     private void certify() throws Exception {
         runTest();
         browser.look("portal-decide");
-        browser.type("Comment", "The rights are wrong " + ConsoleWalk.MARKUP);
+        browser.type("Comment", "The rights are wrong " + ConsoleFixture.MARKUP);
         browser.press("No, something is wrong");
         browser.await("crit is not certified");
         assertThat(holdfast(5, "status")).contains("The owner of client crit is not satisfied");

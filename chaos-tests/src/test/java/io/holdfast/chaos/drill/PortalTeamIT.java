@@ -18,7 +18,7 @@ import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 
 /** An owner of two systems, who comes by single sign-on, and the backup team; with a portal at each site. */
-class PortalTeamIT extends PortalWalk {
+class PortalTeamIT extends PortalFixture {
     private static final String MAIN = "https://127.68.3.1:8686";
     private static final String AT_DR = "https://127.68.4.1:8686";
     private static final String SECRET = " --passphrase-file @passphrase";
@@ -47,7 +47,7 @@ class PortalTeamIT extends PortalWalk {
                     }
                 });
         hook.start();
-        try (Provider provider = new Provider()) {
+        try (TestOidcProvider provider = new TestOidcProvider()) {
             walk(
                     68,
                     () -> {
@@ -65,7 +65,7 @@ class PortalTeamIT extends PortalWalk {
         }
     }
 
-    private void begin(Provider provider) throws Exception {
+    private void begin(TestOidcProvider provider) throws Exception {
         holdfast(0, "portal add main --address 127.68.3.1 --folder @portal" + SECRET);
         holdfast(0, "portal add second --address 127.68.4.1 --folder @second" + SECRET);
         Files.writeString(cluster.folder.resolve("authority"), provider.authority);
@@ -111,7 +111,7 @@ class PortalTeamIT extends PortalWalk {
         assertThat(holdfast(0, "owner systems")).doesNotContain("not yet");
     }
 
-    private void signIn(Provider provider, String person) {
+    private void signIn(TestOidcProvider provider, String person) {
         provider.email = person + "@acme.example";
         browser.press("Continue with");
         browser.press("It is me");
@@ -192,7 +192,7 @@ class PortalTeamIT extends PortalWalk {
 
     private void talk() throws Exception {
         browser.press("See what they answer");
-        browser.type("Your message", "Since Monday " + ConsoleWalk.MARKUP);
+        browser.type("Your message", "Since Monday " + ConsoleFixture.MARKUP);
         browser.press("Send");
         assertThat(holdfast(5, "status"))
                 .contains("waits for an answer", "holdfast owner messages crit");
@@ -214,7 +214,7 @@ class PortalTeamIT extends PortalWalk {
     }
 
     /** The system that the test went to is eve's from now on, and the one that it came from is not. */
-    private void handOver(Provider provider) throws Exception {
+    private void handOver(TestOidcProvider provider) throws Exception {
         holdfast(0, "client set lab --owner sales");
         holdfast(0, "owner permit finance" + SECRET);
         browser.open("/account");
@@ -275,7 +275,7 @@ class PortalTeamIT extends PortalWalk {
     }
 
     /** One portal is killed, and away while the sites change; the other one has never run. Both count the same. */
-    private void loseLocal(Provider provider) throws Exception {
+    private void loseLocal(TestOidcProvider provider) throws Exception {
         cluster.await(() -> numbers(MAIN), List.of(2, 0, 2)::equals);
         browser.open("/report");
         browser.look("portal-report-full");

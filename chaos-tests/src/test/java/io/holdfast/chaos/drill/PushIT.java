@@ -2,12 +2,12 @@ package io.holdfast.chaos.drill;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.holdfast.chaos.cluster.AotTraining;
+import io.holdfast.chaos.cluster.CliDriver;
 import io.holdfast.chaos.cluster.ClusterProcesses;
-import io.holdfast.chaos.cluster.Commands;
-import io.holdfast.chaos.cluster.InProcess;
-import io.holdfast.chaos.cluster.Launch;
-import io.holdfast.chaos.cluster.Programs;
-import io.holdfast.chaos.cluster.Training;
+import io.holdfast.chaos.cluster.InProcessCli;
+import io.holdfast.chaos.cluster.ProgramCommandLines;
+import io.holdfast.chaos.cluster.ProgramLauncher;
 import io.holdfast.standard.Release;
 import java.io.IOException;
 import java.io.PrintWriter;
@@ -32,7 +32,7 @@ class PushIT {
     @TempDir Path temp;
     private Installation installation;
     private ClusterProcesses processes;
-    private Commands holdfast;
+    private CliDriver holdfast;
 
     @AfterEach
     void stop() throws IOException {
@@ -42,16 +42,16 @@ class PushIT {
 
     @Test
     void oneFileAndEverythingElseArrivesByItself() throws Exception {
-        Training.prepare(System.out::println);
+        AotTraining.prepare(System.out::println);
         processes = new ClusterProcesses(temp.resolve("logs"), () -> {});
         installation = new Installation(temp);
         Path cluster = temp.resolve("cluster");
         Path passphrase = Files.writeString(temp.resolve("passphrase"), "correct horse\n");
         Path source = Files.createDirectory(temp.resolve("source"));
         Files.writeString(source.resolve("plan"), "of the first week");
-        holdfast = new Commands(new InProcess(), _ -> {}, cluster);
+        holdfast = new CliDriver(new InProcessCli(), _ -> {}, cluster);
         holdfast.init("p2-small", passphrase, "--local", "127.62.1.1", "--dr", "127.62.2.1");
-        Launch launch = new Launch(processes, cluster);
+        ProgramLauncher launch = new ProgramLauncher(processes, cluster);
         launch.server("l1");
         launch.server("d1");
         await("status --json", "\"SYNC\"");
@@ -120,7 +120,7 @@ class PushIT {
         awaitAgents("agent", Release.CURRENT.toString());
 
         // A node that has lost its packages fetches them; then DR needs nothing of local.
-        SmallCluster.deleteTree(new Programs(cluster).data("d1").resolve("methods"));
+        SmallCluster.deleteTree(new ProgramCommandLines(cluster).data("d1").resolve("methods"));
         await("method show tar", "(?s)1\\.0 .*d1, l1.*1\\.1 .*d1, l1");
         await("status --json", "\"SYNC\"");
         processes.kill(List.of("l1"));
@@ -173,11 +173,11 @@ class PushIT {
     private static void local(String command) {
         StringWriter said = new StringWriter();
         PrintWriter to = new PrintWriter(said);
-        assertThat(new InProcess().run(to, to, command.split(" "))).as("%s", said).isZero();
+        assertThat(new InProcessCli().run(to, to, command.split(" "))).as("%s", said).isZero();
     }
 
     private String says(int exit, String command) {
-        Commands.Said said = holdfast.say(command.split(" "));
+        CliDriver.Result said = holdfast.say(command.split(" "));
         System.out.println("$ holdfast " + command + "\n" + said.err() + said.out());
         assertThat(said.exit()).as("%s: %s", command, said).isEqualTo(exit);
         return said.out() + said.err();
@@ -190,7 +190,7 @@ class PushIT {
 
     private void await(String command, String pattern) throws InterruptedException {
         for (int left = 240; ; left--) {
-            Commands.Said said = holdfast.say(command.split(" "));
+            CliDriver.Result said = holdfast.say(command.split(" "));
             if (Pattern.compile(pattern).matcher(said.out()).find()) {
                 return;
             }

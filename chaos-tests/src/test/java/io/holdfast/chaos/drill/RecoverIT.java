@@ -2,9 +2,9 @@ package io.holdfast.chaos.drill;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.holdfast.chaos.cluster.Commands;
+import io.holdfast.chaos.cluster.CliDriver;
 import io.holdfast.chaos.compare.TreeDigest;
-import io.holdfast.chaos.workload.TreeChanges;
+import io.holdfast.chaos.workload.TreeMutator;
 import io.holdfast.node.api.PieceView;
 import io.holdfast.node.api.RehearsalView;
 import io.holdfast.node.api.StatusView;
@@ -90,7 +90,7 @@ class RecoverIT {
     @Test
     void oneSiteComesBackFromItsStore() throws Exception {
         try (SmallCluster cluster = SmallCluster.oneSite(62)) {
-            Commands holdfast = cluster.holdfast;
+            CliDriver holdfast = cluster.holdfast;
             TreeDigest tree = TreeDigest.of(cluster.source);
             UUID held = cluster.backup();
             holdfast.hold(held);
@@ -137,7 +137,7 @@ class RecoverIT {
     @Test
     void twoSitesComeBackFromAStoreAndFromEachOther() throws Exception {
         try (SmallCluster cluster = new SmallCluster(63)) {
-            Commands holdfast = cluster.holdfast;
+            CliDriver holdfast = cluster.holdfast;
             Path record = cluster.launch.store("l1").resolve("RECORD");
             TreeDigest first = TreeDigest.of(cluster.source);
             UUID early = cluster.backup();
@@ -160,7 +160,7 @@ class RecoverIT {
 
             // Both sites are lost, and the store's record lacks the newest backup.
             byte[] stale = Files.readAllBytes(record.resolveSibling("RECORD.before"));
-            TreeChanges.writeRandom(cluster.source.resolve("later"), 400_000, 5);
+            TreeMutator.writeRandom(cluster.source.resolve("later"), 400_000, 5);
             TreeDigest second = TreeDigest.of(cluster.source);
             UUID late = cluster.backup();
             cluster.processes.kill(List.of("d1"));

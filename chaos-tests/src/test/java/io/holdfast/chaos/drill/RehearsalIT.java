@@ -7,12 +7,12 @@ import io.holdfast.agent.proto.v1.DescribeRequest;
 import io.holdfast.agent.proto.v1.ErrorDetail;
 import io.holdfast.agent.proto.v1.MediaAgentGrpc;
 import io.holdfast.agent.proto.v1.RequestContext;
-import io.holdfast.chaos.cluster.Commands;
-import io.holdfast.chaos.cluster.Commands.CommandFailed;
-import io.holdfast.chaos.cluster.Commands.Said;
+import io.holdfast.chaos.cluster.CliDriver;
+import io.holdfast.chaos.cluster.CliDriver.CommandFailed;
+import io.holdfast.chaos.cluster.CliDriver.Result;
 import io.holdfast.chaos.compare.TreeDigest;
 import io.holdfast.chaos.fault.BitFlip;
-import io.holdfast.chaos.workload.TreeChanges;
+import io.holdfast.chaos.workload.TreeMutator;
 import io.holdfast.node.api.JobView;
 import io.holdfast.node.api.PieceView;
 import io.holdfast.node.api.RehearsalView;
@@ -30,9 +30,9 @@ import io.holdfast.transport.auth.TlsIdentity;
 import io.holdfast.transport.tls.ChannelCache;
 import io.holdfast.transport.tls.PeerIdentity;
 import io.holdfast.transport.tls.TlsMaterial;
-import io.holdfast.transport.wire.Errors;
 import io.holdfast.transport.wire.RemoteException;
-import io.holdfast.transport.wire.Wire;
+import io.holdfast.transport.wire.RpcErrors;
+import io.holdfast.transport.wire.WireCodec;
 import java.io.IOException;
 import java.net.http.HttpClient;
 import java.nio.charset.StandardCharsets;
@@ -75,7 +75,7 @@ class RehearsalIT {
     private static final Epoch FAR_AHEAD = new Epoch(99, Site.DR);
 
     private SmallCluster cluster;
-    private Commands holdfast;
+    private CliDriver holdfast;
     private OperatorContext operator;
     private Path home;
     private UUID first;
@@ -89,7 +89,7 @@ class RehearsalIT {
         home = operator.clusterDir();
         firstDigest = TreeDigest.of(cluster.source);
         first = cluster.backup();
-        TreeChanges.writeRandom(cluster.source.resolve("more"), 400_000, 5);
+        TreeMutator.writeRandom(cluster.source.resolve("more"), 400_000, 5);
         cluster.backup();
         settle();
     }
@@ -365,7 +365,7 @@ class RehearsalIT {
         try (ExecutorService threads = Executors.newVirtualThreadPerTaskExecutor()) {
             Future<RehearsalView> rehearsal = threads.submit(holdfast::rehearse);
             for (int i = 0; !rehearsal.isDone(); i++) {
-                TreeChanges.writeRandom(cluster.source.resolve("meanwhile"), 200_000, 50 + i);
+                TreeMutator.writeRandom(cluster.source.resolve("meanwhile"), 200_000, 50 + i);
                 digest = TreeDigest.of(cluster.source);
                 JobView job = holdfast.backup(SmallCluster.CLIENT, false);
                 assertThat(job.state()).as(job.message()).isEqualTo(JobView.State.COMPLETE);
@@ -395,7 +395,7 @@ class RehearsalIT {
         try (ExecutorService threads = Executors.newVirtualThreadPerTaskExecutor()) {
             Future<RehearsalView> one = threads.submit(holdfast::rehearse);
             cluster.await(() -> Files.exists(sandbox()) || one.isDone(), seen -> seen);
-            Said second = holdfast.say("rehearse");
+            Result second = holdfast.say("rehearse");
             assertThat(one.isDone()).as("the first one was over already").isFalse();
             assertThat(second.exit()).as(second.err()).isEqualTo(REFUSED);
             assertThat(second.err())
@@ -413,8 +413,8 @@ class RehearsalIT {
         Recorded recorded = recorded();
         Path rehearsal = home.resolve("nodes/d1/rehearsal-identity");
         refusedAsOperator(rehearsal);
-        RequestContext drill = Wire.rehearsal(operator.cluster(), FAR_AHEAD);
-        RequestContext plain = Wire.context(operator.cluster(), FAR_AHEAD);
+        RequestContext drill = WireCodec.rehearsal(operator.cluster(), FAR_AHEAD);
+        RequestContext plain = WireCodec.context(operator.cluster(), FAR_AHEAD);
         try (ChannelCache sandbox = new ChannelCache(TlsMaterial.load(rehearsal));
                 ChannelCache node =
                         new ChannelCache(TlsMaterial.load(home.resolve("nodes/l1/identity")))) {
@@ -439,7 +439,7 @@ class RehearsalIT {
     /** It does not even shake hands. What it asked for is not done: the record is compared later. */
     private void refusedAsOperator(Path rehearsal) throws Exception {
         for (String[] nodes : new String[][] {{"l1"}, {"d1"}, {"l1", "d1"}}) {
-            Commands asking = holdfast.asking(nodes);
+            CliDriver asking = holdfast.asking(nodes);
             assertThat(asking.say("status").exit()).isIn(ExitCode.DONE, ExitCode.NEEDS);
             Path context = asking.context();
             String right = Files.readString(context);
@@ -449,7 +449,7 @@ class RehearsalIT {
             assertThat(other).isNotEqualTo(right);
             Files.writeString(context, other);
             for (String command : List.of("status", "backup crit", "rehearse")) {
-                Said said = asking.say(command.split(" "));
+                Result said = asking.say(command.split(" "));
                 assertThat(said.exit()).as(command + ": " + said.out()).isNotZero();
                 assertThat(said.err()).as(command).contains("do not trust each other");
             }
@@ -483,7 +483,7 @@ class RehearsalIT {
     private static ErrorDetail.Code refusal(Throwable thrown) {
         assertThat(thrown).isNotNull();
         RemoteException told =
-                thrown instanceof RemoteException already ? already : Errors.of(thrown);
+                thrown instanceof RemoteException already ? already : RpcErrors.of(thrown);
         assertThat(told).isInstanceOf(RemoteException.Refused.class);
         return ((RemoteException.Refused) told).code();
     }
@@ -494,7 +494,7 @@ class RehearsalIT {
         Map<String, Integer> decisions = decisions();
         List<UUID> reports = holdfast.rehearsals().stream().map(RehearsalView::id).toList();
         try (ExecutorService threads = Executors.newVirtualThreadPerTaskExecutor()) {
-            Future<Said> killed = threads.submit(() -> holdfast.say("rehearse", "--json"));
+            Future<Result> killed = threads.submit(() -> holdfast.say("rehearse", "--json"));
             cluster.await(
                     () -> Files.exists(sandbox().resolve("raft")) || killed.isDone(), seen -> seen);
             cluster.processes.kill(List.of("d1"));
@@ -528,12 +528,12 @@ class RehearsalIT {
     @Test
     @Order(7)
     void whatIsDamagedAtDrIsFoundAndNamed() throws Exception {
-        TreeChanges.writeRandom(cluster.source.resolve("last"), 6 << 20, 6);
+        TreeMutator.writeRandom(cluster.source.resolve("last"), 6 << 20, 6);
         UUID damaged = cluster.backup();
         settle();
         // Among the last chunks of that file, well before the manifest at the very end.
         rotAtBothSites(2 << 20);
-        Said said = holdfast.say("rehearse", "--json");
+        Result said = holdfast.say("rehearse", "--json");
         assertThat(said.exit()).as(said.err()).isEqualTo(1);
         RehearsalView report = holdfast.rehearsals().getFirst();
         assertThat(report.verdict()).isEqualTo(RehearsalView.Verdict.FAILED);

@@ -4,9 +4,9 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.assertj.core.api.Assertions.tuple;
 
-import io.holdfast.chaos.cluster.Commands;
+import io.holdfast.chaos.cluster.CliDriver;
 import io.holdfast.chaos.compare.TreeDigest;
-import io.holdfast.chaos.workload.TreeChanges;
+import io.holdfast.chaos.workload.TreeMutator;
 import io.holdfast.node.api.Level;
 import io.holdfast.node.api.LossLedgerView;
 import io.holdfast.node.api.NodeApi;
@@ -36,7 +36,7 @@ class ReturnIT {
     @Test
     void bothSitesWentOn() throws Exception {
         try (SmallCluster cluster = new SmallCluster(23)) {
-            Commands holdfast = cluster.holdfast;
+            CliDriver holdfast = cluster.holdfast;
             String both = cluster.local(90);
             String onlyThere = cluster.local(91);
             String same = cluster.local(92);
@@ -60,7 +60,7 @@ class ReturnIT {
             // would read what waits in its sockets.
             cluster.processes.kill(List.of("d1"));
             protectionStandsInTheWay(cluster);
-            TreeChanges.writeRandom(cluster.source.resolve("late"), 3_000_000, 77);
+            TreeMutator.writeRandom(cluster.source.resolve("late"), 3_000_000, 77);
             TreeDigest late = TreeDigest.of(cluster.source);
             holdfast.addReplication(both, cluster.dr(95));
             holdfast.addReplication(onlyThere, cluster.dr(91));
@@ -91,7 +91,7 @@ class ReturnIT {
             // DR goes on: other edits, and data that the lost site's store will lack.
             holdfast.addReplication(both, cluster.dr(97));
             holdfast.addReplication(same, cluster.dr(96));
-            TreeChanges.writeRandom(cluster.source.resolve("big"), MISSING_BYTES, 78);
+            TreeMutator.writeRandom(cluster.source.resolve("big"), MISSING_BYTES, 78);
             TreeDigest atDr = TreeDigest.of(cluster.source);
             UUID drPiece = cluster.backup();
 
@@ -196,7 +196,7 @@ class ReturnIT {
                 .contains("Saved. UNPROTECTED: RPO at risk since 20");
     }
 
-    private static String remote(Commands holdfast, String local) throws Exception {
+    private static String remote(CliDriver holdfast, String local) throws Exception {
         return holdfast.replication().stream()
                 .filter(r -> r.name().equals(local))
                 .findFirst()

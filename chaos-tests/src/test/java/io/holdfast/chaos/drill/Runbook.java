@@ -2,7 +2,7 @@ package io.holdfast.chaos.drill;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.holdfast.chaos.cluster.Commands.Said;
+import io.holdfast.chaos.cluster.CliDriver.Result;
 import io.holdfast.node.cli.ExitCode;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -42,7 +42,7 @@ final class Runbook {
     /** Where commands are typed. */
     interface Keyboard {
         /** Runs one at the machine that its prompt names; at the operator's, when that is empty. */
-        Said type(String machine, String command) throws Exception;
+        Result type(String machine, String command) throws Exception;
     }
 
     private record Step(
@@ -107,7 +107,7 @@ final class Runbook {
         String command =
                 step.command().equals("LINE") ? toPaste.removeFirst() : filled(step.command());
         while (true) {
-            Said said = keyboard.type(filled(step.machine()), command);
+            Result said = keyboard.type(filled(step.machine()), command);
             String printed = said.err() + said.out();
             String told = "%s: %s -> %d%n%s".formatted(step.place(), command, said.exit(), printed);
             boolean done =

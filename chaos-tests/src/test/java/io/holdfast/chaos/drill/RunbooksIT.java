@@ -3,12 +3,12 @@ package io.holdfast.chaos.drill;
 import static io.holdfast.chaos.drill.SmallCluster.CLIENT;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.holdfast.chaos.cluster.Commands.Said;
+import io.holdfast.chaos.cluster.CliDriver.Result;
 import io.holdfast.chaos.compare.TreeComparer;
 import io.holdfast.chaos.compare.TreeDigest;
 import io.holdfast.chaos.fault.DiskFull;
-import io.holdfast.chaos.fault.Required;
-import io.holdfast.chaos.workload.TreeChanges;
+import io.holdfast.chaos.fault.FaultAssumptions;
+import io.holdfast.chaos.workload.TreeMutator;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -36,7 +36,7 @@ import org.junit.jupiter.api.TestMethodOrder;
 class RunbooksIT {
     private final Map<String, String> values = new HashMap<>();
     private SmallCluster cluster;
-    private Machines machines;
+    private RunbookMachines machines;
     private Path home;
     private UUID first;
     private TreeDigest firstTree;
@@ -44,7 +44,7 @@ class RunbooksIT {
     @BeforeAll
     void beforeTheBadDay() throws Exception {
         cluster = new SmallCluster(41);
-        machines = new Machines(cluster);
+        machines = new RunbookMachines(cluster);
         home = cluster.folder.resolve("cluster");
         values.put("db1", CLIENT);
         values.put("/srv/holdfast", home.toString());
@@ -75,7 +75,7 @@ class RunbooksIT {
     void fullDisk() throws Exception {
         Path dump = cluster.source.resolve("core.dump");
         try (DiskFull disk = smallDisk(300L << 20, 40L << 20)) {
-            TreeChanges.writeRandom(dump, 150L << 20, 1);
+            TreeMutator.writeRandom(dump, 150L << 20, 1);
             assertThat(cluster.says(1, "backup", CLIENT)).contains("FAILED");
             assertThat(machines.type("l1", "cat /dev/zero > " + disk.folder() + "/log").out())
                     .contains("No space left");
@@ -169,7 +169,7 @@ class RunbooksIT {
                         "client set crit --exclude '*.db'",
                         "client add his --address " + cluster.local(66) + " --source /etc",
                         "operator revoke operator")) {
-            Said said = as("thief", harm);
+            Result said = as("thief", harm);
             assertThat(said.exit()).as("%s", said).isZero();
         }
         cluster.await(() -> cluster.holdfast.say("pieces"), said -> said.exit() != 0);
@@ -190,7 +190,7 @@ class RunbooksIT {
         values.put("2026-03-01 23:00", Instant.now().toString());
         try (Stream<Path> files = Files.walk(cluster.source)) {
             for (Path file : files.filter(Files::isRegularFile).toList()) {
-                TreeChanges.writeRandom(
+                TreeMutator.writeRandom(
                         Path.of(file + ".locked"), Files.size(file), file.hashCode());
                 Files.delete(file);
             }
@@ -220,7 +220,7 @@ class RunbooksIT {
                 0,
                 "group add laptops --schedule nightly --policy unlocked --device backup-media"
                         .split(" "));
-        Said added =
+        Result added =
                 machines.type(
                         "",
                         "holdfast client add lap7 --invite --group laptops --source %s --address %s:3456"
@@ -229,9 +229,9 @@ class RunbooksIT {
         String line = added.out().lines().filter(l -> l.endsWith(" join")).findAny().orElseThrow();
         assertThat(machines.type("lap7", line.strip()).exit()).isZero();
         try (DiskFull disk = smallDisk(400L << 20, 120L << 20)) {
-            TreeChanges.writeRandom(his.resolve("first"), 20L << 20, 2);
+            TreeMutator.writeRandom(his.resolve("first"), 20L << 20, 2);
             cluster.await(() -> cluster.holdfast.say("backup", "lap7"), said -> said.exit() == 0);
-            TreeChanges.writeRandom(his.resolve("second"), 150L << 20, 3);
+            TreeMutator.writeRandom(his.resolve("second"), 150L << 20, 3);
             assertThat(cluster.says(1, "backup", "lap7")).contains("No space left");
             work("during-the-flood");
 
@@ -245,7 +245,7 @@ class RunbooksIT {
     /** Moves all of node l1 to a disk that has so much, and so much of it free. */
     private DiskFull smallDisk(long bytes, long free) throws Exception {
         Path mount = cluster.folder.resolve("disk" + bytes);
-        DiskFull disk = Required.orSkip(() -> DiskFull.mount(mount, bytes));
+        DiskFull disk = FaultAssumptions.orSkip(() -> DiskFull.mount(mount, bytes));
         try {
             whileStopped(
                     "cp -a --sparse=never %1$s/. %2$s && rm -r %1$s && ln -s %2$s %1$s"
@@ -264,7 +264,7 @@ class RunbooksIT {
                         .formatted(home.resolve("nodes/l1/data"), disk.folder()));
     }
 
-    private Said as(String machine, String command) throws Exception {
+    private Result as(String machine, String command) throws Exception {
         return machines.type(
                 machine,
                 "holdfast "
@@ -284,7 +284,7 @@ class RunbooksIT {
 
     /** Somebody writes a file on the client. @return all that it has then */
     private TreeDigest work(String file) throws IOException {
-        TreeChanges.writeRandom(cluster.source.resolve(file), 300_000, file.hashCode());
+        TreeMutator.writeRandom(cluster.source.resolve(file), 300_000, file.hashCode());
         return TreeDigest.of(cluster.source);
     }
 

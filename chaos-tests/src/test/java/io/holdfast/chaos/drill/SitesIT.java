@@ -2,7 +2,7 @@ package io.holdfast.chaos.drill;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.holdfast.chaos.cluster.Commands;
+import io.holdfast.chaos.cluster.CliDriver;
 import io.holdfast.chaos.compare.TreeDigest;
 import io.holdfast.node.api.Level;
 import io.holdfast.node.api.StatusView;
@@ -73,14 +73,14 @@ class SitesIT {
                     () -> c.holdfast.say("switchover", "--to", "local", "--yes"),
                     said -> said.exit() == 0);
             c.await(() -> remove(c, "witness"), said -> said.exit() == 0);
-            Commands.Said again = remove(c, "witness");
+            CliDriver.Result again = remove(c, "witness");
             assertThat(again.out())
                     .as("as after an interruption: " + again.err())
                     .contains("revoked");
             c.backup();
             awaitSync(c, "local");
 
-            Commands outdated = c.holdfast.asking("d1");
+            CliDriver outdated = c.holdfast.asking("d1");
             assertThat(c.says(0, "site", "remove", "dr", "--yes")).contains("Saved. UNPROTECTED");
             assertThat(c.says(0, "pieces")).doesNotContain("DR_PROTECTED");
             assertThat(outdated.say("failover", "--force", "--yes").exit()).isEqualTo(3);
@@ -91,7 +91,7 @@ class SitesIT {
         }
     }
 
-    private static Commands.Said add(SmallCluster c, String site, String host) {
+    private static CliDriver.Result add(SmallCluster c, String site, String host) {
         return c.holdfast.say(
                 "site",
                 "add",
@@ -103,13 +103,13 @@ class SitesIT {
                 c.passphrase.toString());
     }
 
-    private static Commands.Said remove(SmallCluster c, String site) {
+    private static CliDriver.Result remove(SmallCluster c, String site) {
         return c.holdfast.say("site", "remove", site, "--yes");
     }
 
     private static void start(SmallCluster c, String site, String host, String node)
             throws Exception {
-        Commands.Said said = add(c, site, host);
+        CliDriver.Result said = add(c, site, host);
         assertThat(said.exit()).as(said.err()).isZero();
         c.launch.server(node);
     }

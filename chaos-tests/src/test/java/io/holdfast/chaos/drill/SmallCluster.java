@@ -2,15 +2,15 @@ package io.holdfast.chaos.drill;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.holdfast.chaos.cluster.AotTraining;
+import io.holdfast.chaos.cluster.CliDriver;
+import io.holdfast.chaos.cluster.CliDriver.CommandFailed;
 import io.holdfast.chaos.cluster.ClusterProcesses;
-import io.holdfast.chaos.cluster.Commands;
-import io.holdfast.chaos.cluster.Commands.CommandFailed;
-import io.holdfast.chaos.cluster.InProcess;
-import io.holdfast.chaos.cluster.Launch;
-import io.holdfast.chaos.cluster.Training;
+import io.holdfast.chaos.cluster.InProcessCli;
+import io.holdfast.chaos.cluster.ProgramLauncher;
 import io.holdfast.chaos.compare.TreeComparer;
 import io.holdfast.chaos.compare.TreeDigest;
-import io.holdfast.chaos.workload.TreeChanges;
+import io.holdfast.chaos.workload.TreeMutator;
 import io.holdfast.node.api.JobView;
 import io.holdfast.node.api.StatusView;
 import java.io.IOException;
@@ -38,8 +38,8 @@ final class SmallCluster implements AutoCloseable {
 
     final Path source;
     final ClusterProcesses processes;
-    final Launch launch;
-    final Commands holdfast;
+    final ProgramLauncher launch;
+    final CliDriver holdfast;
 
     /**
      * Starts it and waits for SYNC.
@@ -80,12 +80,12 @@ final class SmallCluster implements AutoCloseable {
         for (int i = 0; i < 200; i++) {
             Path file = source.resolve("d" + i % 7).resolve("file " + i);
             Files.createDirectories(file.getParent());
-            TreeChanges.writeRandom(file, 1000 + i * 317L, i);
+            TreeMutator.writeRandom(file, 1000 + i * 317L, i);
         }
-        Training.prepare(System.out::println);
+        AotTraining.prepare(System.out::println);
         processes = new ClusterProcesses(folder.resolve("logs"), () -> {});
-        launch = new Launch(processes, cluster);
-        holdfast = new Commands(new InProcess(), _ -> {}, cluster);
+        launch = new ProgramLauncher(processes, cluster);
+        holdfast = new CliDriver(new InProcessCli(), _ -> {}, cluster);
         try {
             start(before, withDr);
         } catch (Exception | AssertionError e) {
@@ -109,7 +109,7 @@ final class SmallCluster implements AutoCloseable {
     /** What a test prepares on a cluster that was made and not started. */
     interface Before {
         /** Does it. */
-        void act(Launch launch) throws Exception;
+        void act(ProgramLauncher launch) throws Exception;
     }
 
     private void start(Before before, boolean withDr) throws Exception {
@@ -197,7 +197,7 @@ final class SmallCluster implements AutoCloseable {
 
     /** Any command. @return what it printed as its result */
     String says(int exit, String... args) {
-        Commands.Said said = holdfast.say(args);
+        CliDriver.Result said = holdfast.say(args);
         assertThat(said.exit()).as(String.join(" ", args) + ": " + said.err()).isEqualTo(exit);
         return said.out();
     }

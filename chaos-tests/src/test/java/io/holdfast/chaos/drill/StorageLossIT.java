@@ -2,9 +2,9 @@ package io.holdfast.chaos.drill;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.holdfast.chaos.cluster.Commands;
+import io.holdfast.chaos.cluster.CliDriver;
 import io.holdfast.chaos.compare.TreeDigest;
-import io.holdfast.chaos.workload.TreeChanges;
+import io.holdfast.chaos.workload.TreeMutator;
 import io.holdfast.node.api.JobView;
 import io.holdfast.node.api.Protection;
 import io.holdfast.node.api.StatusView;
@@ -25,7 +25,7 @@ class StorageLossIT {
     @Test
     void aStoreIsLostAndHealed() throws Exception {
         try (SmallCluster cluster = new SmallCluster(24)) {
-            Commands holdfast = cluster.holdfast;
+            CliDriver holdfast = cluster.holdfast;
             TreeDigest first = TreeDigest.of(cluster.source);
             UUID piece = cluster.backup();
             cluster.awaitStatus(s -> s.unprotectedPieces() == 0);
@@ -33,7 +33,7 @@ class StorageLossIT {
 
             // One piece is only in the store that is lost now.
             cluster.processes.pause(List.of("d1"));
-            TreeChanges.writeRandom(cluster.source.resolve("only-local"), 400_000, 5);
+            TreeMutator.writeRandom(cluster.source.resolve("only-local"), 400_000, 5);
             JobView lost = holdfast.backup(SmallCluster.CLIENT, false);
             cluster.processes.kill(List.of("l1"));
             Path store = cluster.launch.store("l1");
@@ -69,7 +69,7 @@ class StorageLossIT {
             assertThat(status.needs())
                     .anyMatch(n -> n.line().contains("holdfast storage failback"));
 
-            TreeChanges.writeRandom(cluster.source.resolve("over-dr"), 5_000_000, 6);
+            TreeMutator.writeRandom(cluster.source.resolve("over-dr"), 5_000_000, 6);
             TreeDigest second = TreeDigest.of(cluster.source);
             JobView over = holdfast.backup(SmallCluster.CLIENT, false);
             assertThat(over.state()).as(over.message()).isEqualTo(JobView.State.COMPLETE);

@@ -21,7 +21,7 @@ class FaultsIT {
     @ParameterizedTest
     @EnumSource
     void powerLossKeepsWhatWasSyncedAndLosesTheRest(PowerLoss.FileSystem type) throws Exception {
-        try (PowerLoss disk = Required.orSkip(() -> PowerLoss.mount(folder, type, 320))) {
+        try (PowerLoss disk = FaultAssumptions.orSkip(() -> PowerLoss.mount(folder, type, 320))) {
             Path synced = disk.folder().resolve("synced");
             Path forgotten = disk.folder().resolve("forgotten");
             try (FileChannel file = open(synced);
@@ -47,7 +47,7 @@ class FaultsIT {
     @Test
     void aFullDiskRefusesAndRecovers() throws Exception {
         Path mount = folder.resolve("small");
-        try (DiskFull disk = Required.orSkip(() -> DiskFull.mount(mount, 1 << 20))) {
+        try (DiskFull disk = FaultAssumptions.orSkip(() -> DiskFull.mount(mount, 1 << 20))) {
             disk.fill(0);
             assertThatThrownBy(() -> Files.write(mount.resolve("more"), new byte[100_000]))
                     .hasMessageContaining("No space left");
@@ -72,11 +72,11 @@ class FaultsIT {
     void signalsStopContinueAndKill() throws Exception {
         Process sleep = new ProcessBuilder("sleep", "600").start();
         try {
-            Signals.pause(sleep.pid());
+            ProcessSignals.pause(sleep.pid());
             assertThat(state(sleep)).isEqualTo('T');
-            Signals.resume(sleep.pid());
+            ProcessSignals.resume(sleep.pid());
             assertThat(state(sleep)).isNotEqualTo('T');
-            Signals.kill(sleep.pid());
+            ProcessSignals.kill(sleep.pid());
             assertThat(sleep.waitFor()).isEqualTo(128 + 9);
         } finally {
             sleep.destroyForcibly();

@@ -25,44 +25,44 @@ public final class Router implements AutoCloseable {
             """;
 
     private final long engine;
-    private final Map<String, Delays.End> ends = new HashMap<>();
-    private final Delays delays = new Delays();
+    private final Map<String, NetworkDelays.End> ends = new HashMap<>();
+    private final NetworkDelays delays = new NetworkDelays();
     private long droppedBefore;
 
     /** In the namespace of this process. */
     public Router(long engine) throws IOException {
         this.engine = engine;
-        Tool.mustInside(engine, "nft", RULES);
+        SystemCommand.mustInside(engine, "nft", RULES);
     }
 
     /** A machine that has the first of these addresses gets the others. */
     public synchronized void attach(String machine, long pid, List<String> addresses)
             throws IOException {
-        ends.put(machine, new Delays.End(pid, addresses));
+        ends.put(machine, new NetworkDelays.End(pid, addresses));
         for (String address : addresses.subList(1, addresses.size())) {
-            Tool.mustInside(pid, "ip", "addr", "add", address + "/16", "dev", "eth0");
+            SystemCommand.mustInside(pid, "ip", "addr", "add", address + "/16", "dev", "eth0");
         }
     }
 
-    private synchronized Delays.End end(String machine) {
+    private synchronized NetworkDelays.End end(String machine) {
         return Objects.requireNonNull(ends.get(machine), machine);
     }
 
     /** A command that runs another one with a machine's network. */
     public List<String> on(String machine, List<String> command) {
-        return Tool.inside(end(machine).pid(), command);
+        return SystemCommand.inside(end(machine).pid(), command);
     }
 
     /** A command that runs another one where every machine is reached. */
     public List<String> atDesk(List<String> command) {
-        return Tool.inside(engine, command);
+        return SystemCommand.inside(engine, command);
     }
 
     /** Packets from one machine to another are dropped. */
     public void cut(String from, String to) throws IOException {
         for (String source : end(from).addresses()) {
             for (String target : end(to).addresses()) {
-                Tool.mustInside(
+                SystemCommand.mustInside(
                         engine,
                         "nft",
                         "add element bridge chaos cut { " + source + " . " + target + " }");
@@ -83,9 +83,10 @@ public final class Router implements AutoCloseable {
     /** As {@link VirtualNetwork#heal}. */
     public synchronized long heal() throws IOException {
         delays.heal();
-        Tool.mustInside(engine, "nft", "flush set bridge chaos cut");
+        SystemCommand.mustInside(engine, "nft", "flush set bridge chaos cut");
         long since =
-                VirtualNetwork.dropped(Tool.mustInside(engine, "nft", "list table bridge chaos"))
+                VirtualNetwork.dropped(
+                                SystemCommand.mustInside(engine, "nft", "list table bridge chaos"))
                         - droppedBefore;
         droppedBefore += since;
         return since;
@@ -94,6 +95,6 @@ public final class Router implements AutoCloseable {
     @Override
     public synchronized void close() throws IOException {
         delays.close();
-        Tool.mustInside(engine, "nft", "delete table bridge chaos");
+        SystemCommand.mustInside(engine, "nft", "delete table bridge chaos");
     }
 }

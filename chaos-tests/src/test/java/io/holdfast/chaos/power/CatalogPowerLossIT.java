@@ -6,8 +6,8 @@ import io.holdfast.catalog.CatalogDatabase;
 import io.holdfast.catalog.CatalogDatabaseConfig;
 import io.holdfast.catalog.CatalogRow;
 import io.holdfast.catalog.OutboxEntry;
+import io.holdfast.chaos.fault.FaultAssumptions;
 import io.holdfast.chaos.fault.PowerLoss;
-import io.holdfast.chaos.fault.Required;
 import io.holdfast.chunk.ChunkId;
 import io.holdfast.standard.CatalogRecord;
 import io.holdfast.standard.Epoch;
@@ -52,7 +52,7 @@ class CatalogPowerLossIT {
             try (CatalogDatabase database =
                     CatalogDatabase.open(CatalogDatabaseConfig.embedded(Path.of(args[0])))) {
                 for (long n = 1; ; n++) {
-                    Acknowledging.acknowledge(n + " " + database.record(EPOCH, row(n)));
+                    AckingProcess.acknowledge(n + " " + database.record(EPOCH, row(n)));
                 }
             }
         }
@@ -61,8 +61,8 @@ class CatalogPowerLossIT {
     @ParameterizedTest
     @EnumSource
     void everyAcknowledgedRowIsThere(PowerLoss.FileSystem type) throws Exception {
-        try (PowerLoss disk = Required.orSkip(() -> PowerLoss.mount(folder, type, 320))) {
-            List<String> recorded = Acknowledging.untilPowerLoss(disk, Writer.class, 60);
+        try (PowerLoss disk = FaultAssumptions.orSkip(() -> PowerLoss.mount(folder, type, 320))) {
+            List<String> recorded = AckingProcess.untilPowerLoss(disk, Writer.class, 60);
             try (CatalogDatabase database =
                     CatalogDatabase.open(CatalogDatabaseConfig.embedded(disk.folder()))) {
                 for (String line : recorded) {

@@ -2,19 +2,19 @@ package io.holdfast.chaos.power;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.holdfast.chaos.fault.FaultAssumptions;
 import io.holdfast.chaos.fault.PowerLoss;
-import io.holdfast.chaos.fault.Required;
 import io.holdfast.chunk.ChunkId;
+import io.holdfast.chunk.ChunkSealer;
 import io.holdfast.chunk.ClientKeys;
 import io.holdfast.chunk.FileAttributes;
+import io.holdfast.chunk.FrameDecoder;
 import io.holdfast.chunk.ManifestEntry;
 import io.holdfast.chunk.ManifestReader;
 import io.holdfast.chunk.ManifestWriter;
-import io.holdfast.chunk.Opener;
 import io.holdfast.chunk.PieceHeader;
 import io.holdfast.chunk.RecoveryKey;
 import io.holdfast.chunk.Reference;
-import io.holdfast.chunk.Sealer;
 import io.holdfast.chunk.Timestamp;
 import io.holdfast.chunk.folder.FolderChunkStore;
 import io.holdfast.standard.CatalogRecord;
@@ -108,20 +108,20 @@ class ChunkStorePowerLossIT {
         public static void main(String[] args) throws Exception {
             try (FolderChunkStore store =
                             FolderChunkStore.open(Path.of(args[0], "store"), SMALL_PACKS);
-                    Sealer sealer = new Sealer(keys())) {
+                    ChunkSealer sealer = new ChunkSealer(keys())) {
                 ManifestWriter manifests =
                         new ManifestWriter((plain, children) -> {
-                            Sealer.Sealed node = sealer.node(plain, children);
+                            ChunkSealer.Sealed node = sealer.node(plain, children);
                             store.append(SESSION, node.frame(), 0, node.frame().length);
                             return node.reference();
                         });
                 List<Reference> chunks = new java.util.ArrayList<>();
                 for (long n = 1; ; n++) {
                     byte[] plain = content(n);
-                    Sealer.Sealed chunk = sealer.data(plain, 0, plain.length);
+                    ChunkSealer.Sealed chunk = sealer.data(plain, 0, plain.length);
                     store.append(SESSION, chunk.frame(), 0, chunk.frame().length);
                     store.sync();
-                    Acknowledging.acknowledge("chunk " + n);
+                    AckingProcess.acknowledge("chunk " + n);
                     chunks.add(chunk.reference());
                     if (n % CHUNKS_PER_PIECE == 0) {
                         Reference tree =
@@ -133,7 +133,7 @@ class ChunkStorePowerLossIT {
                         if (!missing.isEmpty()) {
                             throw new IllegalStateException("missing " + missing);
                         }
-                        Acknowledging.acknowledge("piece " + header.id());
+                        AckingProcess.acknowledge("piece " + header.id());
                         chunks.clear();
                     }
                 }
@@ -144,14 +144,14 @@ class ChunkStorePowerLossIT {
     @ParameterizedTest
     @EnumSource
     void everyAcknowledgedChunkAndPieceIsThere(PowerLoss.FileSystem type) throws Exception {
-        try (PowerLoss disk = Required.orSkip(() -> PowerLoss.mount(folder, type, 400))) {
-            List<String> stored = Acknowledging.untilPowerLoss(disk, Writer.class, 130);
+        try (PowerLoss disk = FaultAssumptions.orSkip(() -> PowerLoss.mount(folder, type, 400))) {
+            List<String> stored = AckingProcess.untilPowerLoss(disk, Writer.class, 130);
             try (FolderChunkStore store =
                             FolderChunkStore.open(disk.folder().resolve("store"), SMALL_PACKS);
-                    Sealer sealer = new Sealer(keys());
-                    Opener opener = new Opener()) {
+                    ChunkSealer sealer = new ChunkSealer(keys());
+                    FrameDecoder decoder = new FrameDecoder()) {
                 ManifestReader manifests =
-                        new ManifestReader(node -> opener.open(node, store.read(node.id())));
+                        new ManifestReader(node -> decoder.open(node, store.read(node.id())));
                 int pieces = 0;
                 for (String line : stored) {
                     String what = line.substring(line.indexOf(' ') + 1);
@@ -161,7 +161,7 @@ class ChunkStorePowerLossIT {
                         assertThat(store.holds(chunk.id()))
                                 .as("%s of %s", line, stored.size())
                                 .isTrue();
-                        assertThat(opener.data(chunk, store.read(chunk.id()))).isEqualTo(plain);
+                        assertThat(decoder.data(chunk, store.read(chunk.id()))).isEqualTo(plain);
                     } else {
                         PieceHeader header = PieceHeader.parse(store.read(ChunkId.parse(what)));
                         assertThat(store.commitPiece(SESSION, header.frame())).isEmpty();

@@ -2,8 +2,8 @@ package io.holdfast.chaos.power;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.holdfast.chaos.fault.FaultAssumptions;
 import io.holdfast.chaos.fault.PowerLoss;
-import io.holdfast.chaos.fault.Required;
 import io.holdfast.standard.Epoch;
 import io.holdfast.standard.Site;
 import io.holdfast.transport.epoch.EpochGuard;
@@ -25,7 +25,7 @@ class EpochGuardPowerLossIT {
             for (long n = 2; ; n++) {
                 Epoch epoch = new Epoch(n, n % 2 == 0 ? Site.DR : Site.LOCAL);
                 guard.promise(epoch);
-                Acknowledging.acknowledge(epoch);
+                AckingProcess.acknowledge(epoch);
             }
         }
     }
@@ -33,8 +33,8 @@ class EpochGuardPowerLossIT {
     @ParameterizedTest
     @EnumSource
     void thePromiseIsKept(PowerLoss.FileSystem type) throws Exception {
-        try (PowerLoss disk = Required.orSkip(() -> PowerLoss.mount(folder, type, 320))) {
-            List<String> promised = Acknowledging.untilPowerLoss(disk, Writer.class, 50);
+        try (PowerLoss disk = FaultAssumptions.orSkip(() -> PowerLoss.mount(folder, type, 320))) {
+            List<String> promised = AckingProcess.untilPowerLoss(disk, Writer.class, 50);
             EpochGuard found = EpochGuard.open(disk.folder().resolve("node").resolve("epoch"));
             assertThat(found.max()).isGreaterThanOrEqualTo(Epoch.parse(promised.getLast()));
         }

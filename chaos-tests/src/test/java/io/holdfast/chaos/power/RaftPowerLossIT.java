@@ -2,14 +2,14 @@ package io.holdfast.chaos.power;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.holdfast.chaos.fault.FaultAssumptions;
 import io.holdfast.chaos.fault.PowerLoss;
-import io.holdfast.chaos.fault.Required;
-import io.holdfast.replication.raft.LineageSpec;
+import io.holdfast.replication.raft.RaftGroupSpec;
 import io.holdfast.replication.raft.RaftHost;
 import io.holdfast.replication.raft.RaftSettings;
 import io.holdfast.replication.raft.StorageIncarnation;
 import io.holdfast.replication.state.ClusterState;
-import io.holdfast.replication.state.Command;
+import io.holdfast.replication.state.StateCommand;
 import io.holdfast.standard.Endpoint;
 import io.holdfast.standard.Epoch;
 import io.holdfast.standard.Resource;
@@ -83,13 +83,13 @@ class RaftPowerLossIT {
         public static void main(String[] args) throws Exception {
             try (RaftHost host =
                     start(Path.of(args[0], "raft"), Path.of(args[1]), Integer.parseInt(args[2]))) {
-                host.createLineage(new LineageSpec(LINEAGE, List.of(host.self(true, 1))));
+                host.createLineage(new RaftGroupSpec(LINEAGE, List.of(host.self(true, 1))));
                 awaitLeader(host);
                 RaftHost.await(
                                 host.submit(
                                         LINEAGE,
                                         EPOCH,
-                                        Command.EpochChange.first(EPOCH, LINEAGE, "test"),
+                                        StateCommand.EpochChange.first(EPOCH, LINEAGE, "test"),
                                         new UUID(0x7001L, 0)))
                         .requireDone();
                 for (long n = 1; ; n++) {
@@ -97,10 +97,10 @@ class RaftPowerLossIT {
                                     host.submit(
                                             LINEAGE,
                                             EPOCH,
-                                            new Command.PutResource(resource(n), -1),
+                                            new StateCommand.PutResource(resource(n), -1),
                                             new UUID(0x7001L, n)))
                             .requireDone();
-                    Acknowledging.acknowledge(n);
+                    AckingProcess.acknowledge(n);
                 }
             }
         }
@@ -115,9 +115,9 @@ class RaftPowerLossIT {
                 .enrol("node", "l1", DAY, List.of("127.0.0.1"))
                 .save(tls);
         int port = freePort();
-        try (PowerLoss disk = Required.orSkip(() -> PowerLoss.mount(folder, type, 400))) {
+        try (PowerLoss disk = FaultAssumptions.orSkip(() -> PowerLoss.mount(folder, type, 400))) {
             List<String> written =
-                    Acknowledging.untilPowerLoss(
+                    AckingProcess.untilPowerLoss(
                             disk, Writer.class, 60, tls.toString(), Integer.toString(port));
             try (RaftHost host = start(disk.folder().resolve("raft"), tls, freePort())) {
                 awaitLeader(host);

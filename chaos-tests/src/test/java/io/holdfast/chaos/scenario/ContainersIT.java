@@ -10,7 +10,7 @@ import org.junit.jupiter.api.Tag;
 @Tag("packaged")
 class ContainersIT extends TwoNodesIT {
     @Override
-    Scene.Machines machines() {
+    ScenarioCluster.Machines machines() {
         return ContainerBackend::new;
     }
 }

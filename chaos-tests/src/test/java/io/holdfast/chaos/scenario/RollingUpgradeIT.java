@@ -4,10 +4,10 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.ObjectMapper;
-import io.holdfast.chaos.cluster.Commands;
-import io.holdfast.chaos.cluster.Commands.Said;
+import io.holdfast.chaos.cluster.CliDriver;
+import io.holdfast.chaos.cluster.CliDriver.Result;
 import io.holdfast.chaos.compare.TreeDigest;
-import io.holdfast.chaos.workload.TreeChanges;
+import io.holdfast.chaos.workload.TreeMutator;
 import io.holdfast.node.api.JobView;
 import io.holdfast.node.cli.ExitCode;
 import io.holdfast.standard.Release;
@@ -51,101 +51,104 @@ class RollingUpgradeIT {
 
     @Test
     void twoVersionsShareAClusterAndLoseNothing() throws Exception {
-        try (Scene scene = Scene.startWith(old, "p2-small")) {
-            Commands oldCommand = scene.commandsOf(old);
-            addTwin(scene, oldCommand);
-            assertCheck(scene, "d1", OLD, OLD);
+        try (ScenarioCluster fixture = ScenarioCluster.startWith(old, "p2-small")) {
+            CliDriver oldCommand = fixture.commandsOf(old);
+            addTwin(fixture, oldCommand);
+            assertCheck(fixture, "d1", OLD, OLD);
 
-            scene.backend.kill(List.of("d1"));
-            Said refused =
-                    scene.await("a refusal", () -> check(scene), s -> s.exit() == ExitCode.REFUSED);
+            fixture.backend.kill(List.of("d1"));
+            Result refused =
+                    fixture.await(
+                            "a refusal", () -> check(fixture), s -> s.exit() == ExitCode.REFUSED);
             assertThat(refused.out()).contains("Node d1 does not answer");
-            scene.backend.start(List.of("d1"));
-            scene.allIsWell("local");
-            assertCheck(scene, "l1", NEW, OLD);
-            assertFillerArrivesAndIsDropped(scene);
+            fixture.backend.start(List.of("d1"));
+            fixture.allIsWell("local");
+            assertCheck(fixture, "l1", NEW, OLD);
+            assertFillerArrivesAndIsDropped(fixture);
 
             // Local is lost half way, and returns as old as it was.
-            scene.backend.kill(List.of("l1"));
-            scene.holdfast.failover();
-            scene.backend.startInstead(
-                    "l1", Scene.ofRelease(old, "server", scene.programs.serverConfig("l1")));
-            scene.allIsWell("dr");
+            fixture.backend.kill(List.of("l1"));
+            fixture.holdfast.failover();
+            fixture.backend.startInstead(
+                    "l1",
+                    ScenarioCluster.ofRelease(old, "server", fixture.programs.serverConfig("l1")));
+            fixture.allIsWell("dr");
             // The new node ships to the old one, which restores that backup once it leads again.
-            backUpNewData(scene);
-            UUID shippedToOld = backUpTwin(scene);
-            TreeDigest source = TreeDigest.of(scene.source);
-            scene.goHome();
-            scene.assertRestores(shippedToOld, source, TWIN);
-            assertCheck(scene, "l1", NEW, OLD);
+            backUpNewData(fixture);
+            UUID shippedToOld = backUpTwin(fixture);
+            TreeDigest source = TreeDigest.of(fixture.source);
+            fixture.goHome();
+            fixture.assertRestores(shippedToOld, source, TWIN);
+            assertCheck(fixture, "l1", NEW, OLD);
 
-            addFilesPackageOfOldRelease(scene, oldCommand);
-            for (String machine : List.of("l1", Scene.LOCAL_AGENT)) {
-                scene.backend.kill(List.of(machine));
-                scene.backend.start(List.of(machine));
-                scene.awaitListening(Scene.LOCAL_AGENT);
-                scene.allIsWell("local");
+            addFilesPackageOfOldRelease(fixture, oldCommand);
+            for (String machine : List.of("l1", ScenarioCluster.LOCAL_AGENT)) {
+                fixture.backend.kill(List.of(machine));
+                fixture.backend.start(List.of(machine));
+                fixture.awaitListening(ScenarioCluster.LOCAL_AGENT);
+                fixture.allIsWell("local");
             }
-            assertCheck(scene, "", NEW, NEW);
-            assertNewestBackupIsBy(scene, "files 9.0");
-            scene.holdfast.shown("method", "remove", "files", "--yes");
-            scene.holdfast.shown("method", "push", Scene.CLIENT);
-            scene.allIsWell("local");
-            assertNewestBackupIsBy(scene, "files " + NEW);
-            for (String node : scene.profile.servers()) {
-                assertThat(scene.backend.endings(node)).as("crashes of %s", node).isEmpty();
+            assertCheck(fixture, "", NEW, NEW);
+            assertNewestBackupIsBy(fixture, "files 9.0");
+            fixture.holdfast.shown("method", "remove", "files", "--yes");
+            fixture.holdfast.shown("method", "push", ScenarioCluster.CLIENT);
+            fixture.allIsWell("local");
+            assertNewestBackupIsBy(fixture, "files " + NEW);
+            for (String node : fixture.profile.servers()) {
+                assertThat(fixture.backend.endings(node)).as("crashes of %s", node).isEmpty();
             }
         }
     }
 
-    private void addTwin(Scene scene, Commands oldCommand) throws Exception {
+    private void addTwin(ScenarioCluster fixture, CliDriver oldCommand) throws Exception {
         oldCommand.addClient(
                 TWIN,
-                scene.source,
+                fixture.source,
                 "--address",
                 "10.10.11.23:3456",
                 "--dr-address",
                 "10.50.4.23:3456");
         for (var agent : Map.of("twin-local", "10.10.11.23", "twin-dr", "10.50.4.23").entrySet()) {
             String name = agent.getKey();
-            scene.agent(name, name, agent.getValue());
-            scene.backend.startInstead(
-                    name, Scene.ofRelease(old, "agent", scene.programs.agentConfig(name)));
-            scene.awaitListening(name);
+            fixture.agent(name, name, agent.getValue());
+            fixture.backend.startInstead(
+                    name,
+                    ScenarioCluster.ofRelease(old, "agent", fixture.programs.agentConfig(name)));
+            fixture.awaitListening(name);
         }
     }
 
     /** Release 0.2 ships filler in the place of chunks that both sites have. Only the network shows it. */
-    private void assertFillerArrivesAndIsDropped(Scene scene) throws Exception {
+    private void assertFillerArrivesAndIsDropped(ScenarioCluster fixture) throws Exception {
         for (int tries = 0; tries < TRIES_FOR_FILLER; tries++) {
-            backUpNewData(scene);
-            long received = bytesReceived(scene, "d1");
-            long stored = bytesStoredAtDr(scene);
-            UUID piece = backUpTwin(scene);
-            if (bytesReceived(scene, "d1") - received > NEW_BYTES / 2) {
-                assertThat(bytesStoredAtDr(scene) - stored).isLessThan(NEW_BYTES / 10);
-                scene.assertRestores(piece, TreeDigest.of(scene.source), TWIN);
+            backUpNewData(fixture);
+            long received = bytesReceived(fixture, "d1");
+            long stored = bytesStoredAtDr(fixture);
+            UUID piece = backUpTwin(fixture);
+            if (bytesReceived(fixture, "d1") - received > NEW_BYTES / 2) {
+                assertThat(bytesStoredAtDr(fixture) - stored).isLessThan(NEW_BYTES / 10);
+                fixture.assertRestores(piece, TreeDigest.of(fixture.source), TWIN);
                 return;
             }
         }
         throw new AssertionError("the old node has shipped no filler");
     }
 
-    private void backUpNewData(Scene scene) throws Exception {
-        TreeChanges.writeRandom(scene.source.resolve("for-both"), NEW_BYTES, 5000 + twinBackups);
-        scene.protect(scene.backUp());
+    private void backUpNewData(ScenarioCluster fixture) throws Exception {
+        TreeMutator.writeRandom(fixture.source.resolve("for-both"), NEW_BYTES, 5000 + twinBackups);
+        fixture.protect(fixture.backUp());
     }
 
-    private UUID backUpTwin(Scene scene) throws Exception {
+    private UUID backUpTwin(ScenarioCluster fixture) throws Exception {
         twinBackups++;
-        JobView job = scene.ended(scene.holdfast.startBackup(TWIN).id());
+        JobView job = fixture.ended(fixture.holdfast.startBackup(TWIN).id());
         assertThat(job.state()).as(job.message()).isEqualTo(JobView.State.COMPLETE);
-        return scene.protect(job.piece());
+        return fixture.protect(job.piece());
     }
 
-    private static long bytesStoredAtDr(Scene scene) throws IOException {
+    private static long bytesStoredAtDr(ScenarioCluster fixture) throws IOException {
         long bytes = 0;
-        Path packs = scene.programs.data("d1").resolve("store/packs");
+        Path packs = fixture.programs.data("d1").resolve("store/packs");
         try (DirectoryStream<Path> all = Files.newDirectoryStream(packs, "*.pack")) {
             for (Path pack : all) {
                 bytes += Files.size(pack);
@@ -155,8 +158,8 @@ class RollingUpgradeIT {
     }
 
     /** Of the machine's network interfaces but the loopback. */
-    private static long bytesReceived(Scene scene, String machine) throws IOException {
-        Process cat = scene.backend.beside(machine, List.of("cat", "/proc/net/dev"));
+    private static long bytesReceived(ScenarioCluster fixture, String machine) throws IOException {
+        Process cat = fixture.backend.beside(machine, List.of("cat", "/proc/net/dev"));
         return new String(cat.getInputStream().readAllBytes(), StandardCharsets.UTF_8)
                 .lines()
                 .map(line -> line.strip().split("[: ]+", -1))
@@ -166,8 +169,9 @@ class RollingUpgradeIT {
     }
 
     /** A vendor's package {@code files}, compiled against the old agent and signed by the old command. */
-    private void addFilesPackageOfOldRelease(Scene scene, Commands oldCommand) throws Exception {
-        Path folder = Files.createDirectory(scene.folder.resolve("files"));
+    private void addFilesPackageOfOldRelease(ScenarioCluster fixture, CliDriver oldCommand)
+            throws Exception {
+        Path folder = Files.createDirectory(fixture.folder.resolve("files"));
         try (DirectoryStream<Path> jars =
                 Files.newDirectoryStream(
                         old.resolve("cluster-node/target/dist/lib"), "media-agent-*.jar")) {
@@ -180,13 +184,13 @@ class RollingUpgradeIT {
                  "class": "io.holdfast.agent.files.VolumeMethod", "agent": "%s"}
                 """
                         .formatted(OLD));
-        String key = scene.folder.resolve("acme").toString();
+        String key = fixture.folder.resolve("acme").toString();
         String zip = folder + ".zip";
-        runOld("method", "keygen", "acme", "--dir", scene.folder.toString());
+        runOld("method", "keygen", "acme", "--dir", fixture.folder.toString());
         runOld("method", "sign", folder.toString(), "--key", key + ".key", "--out", zip);
         oldCommand.shown("method", "trust", key + ".pem");
         oldCommand.shown("method", "add", zip);
-        oldCommand.shown("method", "push", Scene.CLIENT);
+        oldCommand.shown("method", "push", ScenarioCluster.CLIENT);
     }
 
     /** For commands of the old release that take no context. */
@@ -199,20 +203,22 @@ class RollingUpgradeIT {
         assertThat(process.waitFor()).as(said).isZero();
     }
 
-    private static void assertNewestBackupIsBy(Scene scene, String method) throws Exception {
-        assertThat(scene.holdfast.pieces().getFirst().optional())
+    private static void assertNewestBackupIsBy(ScenarioCluster fixture, String method)
+            throws Exception {
+        assertThat(fixture.holdfast.pieces().getFirst().optional())
                 .containsEntry("agent", NEW)
                 .containsEntry("methods", method);
     }
 
-    private static Said check(Scene scene) {
-        return scene.holdfast.say("upgrade", "--check", "--json");
+    private static Result check(ScenarioCluster fixture) {
+        return fixture.holdfast.say("upgrade", "--check", "--json");
     }
 
-    private static void assertCheck(Scene scene, String next, String atDr, String atLocal)
-            throws Exception {
-        Said said =
-                scene.await("leave to go on", () -> check(scene), s -> s.exit() == ExitCode.DONE);
+    private static void assertCheck(
+            ScenarioCluster fixture, String next, String atDr, String atLocal) throws Exception {
+        Result said =
+                fixture.await(
+                        "leave to go on", () -> check(fixture), s -> s.exit() == ExitCode.DONE);
         JsonNode plan = new ObjectMapper().readTree(said.out());
         assertThat(plan.findValuesAsText("version")).containsExactly(atDr, atLocal);
         assertThat(plan.path("next").asText()).isEqualTo(next);

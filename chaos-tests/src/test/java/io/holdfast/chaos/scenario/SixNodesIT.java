@@ -2,10 +2,10 @@ package io.holdfast.chaos.scenario;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.holdfast.chaos.cluster.ClusterBackend.Ending;
-import io.holdfast.chaos.cluster.Commands;
-import io.holdfast.chaos.cluster.Commands.Said;
-import io.holdfast.chaos.cluster.Desk;
+import io.holdfast.chaos.cluster.CliDriver;
+import io.holdfast.chaos.cluster.CliDriver.Result;
+import io.holdfast.chaos.cluster.ClusterBackend.ProgramExit;
+import io.holdfast.chaos.cluster.RemoteCli;
 import io.holdfast.node.api.StatusView;
 import java.nio.file.Files;
 import java.util.ArrayList;
@@ -33,30 +33,31 @@ import org.junit.jupiter.api.TestMethodOrder;
 class SixNodesIT {
     private static final int EXIT_FATAL = 70;
 
-    private Scene scene;
+    private ScenarioCluster fixture;
 
     @BeforeAll
     void aCluster() throws Exception {
-        scene = Scene.start("p2", backend -> {});
+        fixture = ScenarioCluster.start("p2", backend -> {});
     }
 
     @AfterAll
     void end() throws Exception {
-        if (scene != null) {
-            scene.close();
+        if (fixture != null) {
+            fixture.close();
         }
     }
 
     private String leader() throws Exception {
         StatusView status =
-                scene.awaitStatus("a leader", s -> s.leader() != null && s.role().equals("ACTIVE"));
+                fixture.awaitStatus(
+                        "a leader", s -> s.leader() != null && s.role().equals("ACTIVE"));
         return Objects.requireNonNull(status.leader());
     }
 
     /** Another node leads while this one stands still. */
     private String anotherThan(String paused) throws Exception {
         return Objects.requireNonNull(
-                scene.awaitStatus(
+                fixture.awaitStatus(
                                 "another leader than " + paused,
                                 s ->
                                         s.role().equals("ACTIVE")
@@ -69,16 +70,16 @@ class SixNodesIT {
     @Order(1)
     void aLeaderThatStandsStillForFiveSeconds() throws Exception {
         String paused = leader();
-        scene.backend.pause(List.of(paused));
+        fixture.backend.pause(List.of(paused));
         long since = System.nanoTime();
         assertThat(anotherThan(paused)).startsWith("l");
         while (System.nanoTime() - since < 5_000_000_000L) {
             Thread.sleep(50);
         }
-        scene.backend.resume(List.of(paused));
-        scene.awaitWell("local");
-        assertThat(scene.backend.endings(paused)).as("it was short enough to live").isEmpty();
-        scene.allIsWell("local");
+        fixture.backend.resume(List.of(paused));
+        fixture.awaitWell("local");
+        assertThat(fixture.backend.endings(paused)).as("it was short enough to live").isEmpty();
+        fixture.allIsWell("local");
     }
 
     /**
@@ -89,26 +90,26 @@ class SixNodesIT {
     @Test
     @Order(2)
     void aLeaderThatStandsStillForSeventySecondsEndsAndIsStartedAgain() throws Exception {
-        String epoch = scene.holdfast.status().epoch();
+        String epoch = fixture.holdfast.status().epoch();
         String paused = leader();
-        scene.backend.pause(List.of(paused));
+        fixture.backend.pause(List.of(paused));
         long since = System.nanoTime();
         anotherThan(paused);
         while (System.nanoTime() - since < 70_000_000_000L) {
             Thread.sleep(100);
         }
-        scene.backend.resume(List.of(paused));
-        List<Ending> endings =
-                scene.await(
+        fixture.backend.resume(List.of(paused));
+        List<ProgramExit> endings =
+                fixture.await(
                         paused + " to end by itself",
-                        () -> scene.backend.endings(paused),
+                        () -> fixture.backend.endings(paused),
                         e -> !e.isEmpty());
         assertThat(endings.getFirst().exit()).isEqualTo(EXIT_FATAL);
         assertThat(Files.readString(endings.getFirst().log()))
                 .contains("holdfast server " + paused + " ends: ");
-        scene.allIsWell("local");
-        assertThat(scene.holdfast.status().epoch()).isEqualTo(epoch);
-        assertThat(scene.backend.endings(paused)).as("once is enough").hasSize(1);
+        fixture.allIsWell("local");
+        assertThat(fixture.holdfast.status().epoch()).isEqualTo(epoch);
+        assertThat(fixture.backend.endings(paused)).as("once is enough").hasSize(1);
     }
 
     /**
@@ -119,38 +120,39 @@ class SixNodesIT {
     @Test
     @Order(3)
     void twoMembersOfDrLoseTheirLogsAndThenLocalIsLost() throws Exception {
-        UUID piece = scene.protect(scene.backUp());
-        scene.backend.kill(List.of("d2", "d3"));
+        UUID piece = fixture.protect(fixture.backUp());
+        fixture.backend.kill(List.of("d2", "d3"));
         Files.move(
-                scene.programs.data("d2").resolve("raft"), scene.folder.resolve("lost-raft-of-d2"));
-        scene.backend.wipe("d3");
-        scene.backend.kill(scene.localMachines());
-        scene.backend.start(List.of("d2"));
-        scene.await(
+                fixture.programs.data("d2").resolve("raft"),
+                fixture.folder.resolve("lost-raft-of-d2"));
+        fixture.backend.wipe("d3");
+        fixture.backend.kill(fixture.localMachines());
+        fixture.backend.start(List.of("d2"));
+        fixture.await(
                 "d2 to stand by without a log",
-                () -> scene.statusOf("d1"),
+                () -> fixture.statusOf("d1"),
                 s -> has(s, "d2", "STANDBY") && s.role().equals("STANDBY"));
 
-        Said refused = scene.holdfast.asking("d1").say("failover", "--yes");
+        Result refused = fixture.holdfast.asking("d1").say("failover", "--yes");
         assertThat(refused.exit()).as(refused.err()).isEqualTo(3);
         assertThat(refused.err())
                 .contains("needs the logs of 2 members of site dr")
                 .contains("those that promised (d1, d2) only d1 can give its log")
                 .contains("could be missing");
-        assertThat(scene.statusOf("d1").role()).isEqualTo("STANDBY");
+        assertThat(fixture.statusOf("d1").role()).isEqualTo("STANDBY");
 
         // Nothing is lost: it is all at local, which DR's promise keeps from going on by itself.
-        scene.backend.start(scene.localMachines());
-        for (String node : scene.profile.local()) {
-            scene.awaitRole(node, "FENCED");
+        fixture.backend.start(fixture.localMachines());
+        for (String node : fixture.profile.local()) {
+            fixture.awaitRole(node, "FENCED");
         }
-        Commands local = scene.holdfast.asking("l1", "l2", "l3");
-        Said mustForce = local.say("failover", "--site", "local", "--yes");
+        CliDriver local = fixture.holdfast.asking("l1", "l2", "l3");
+        Result mustForce = local.say("failover", "--site", "local", "--yes");
         assertThat(mustForce.exit()).as(mustForce.err()).isEqualTo(3);
         assertThat(mustForce.err()).contains("This site is FENCED below epoch");
-        Said taken = local.say("failover", "--site", "local", "--yes", "--force");
+        Result taken = local.say("failover", "--site", "local", "--yes", "--force");
         assertThat(taken.exit()).as(taken.err()).isZero();
-        scene.awaitStatus(
+        fixture.awaitStatus(
                 "d1 and d2 to have joined",
                 s ->
                         s.activeSite().equals("local")
@@ -158,37 +160,37 @@ class SixNodesIT {
                                 && has(s, "d1", "STANDBY")
                                 && has(s, "d2", "STANDBY"));
 
-        scene.backend.kill(List.of("d2"));
-        scene.backend.wipe("d2");
-        Said alone = readmit("d2");
+        fixture.backend.kill(List.of("d2"));
+        fixture.backend.wipe("d2");
+        Result alone = readmit("d2");
         assertThat(alone.exit()).as(alone.err()).isEqualTo(3);
         assertThat(alone.err())
                 .contains("node d3 of its site does not answer")
                 .contains("--lost d3");
-        Said first = readmit("d2", "--lost", "d3");
+        Result first = readmit("d2", "--lost", "d3");
         assertThat(first.exit()).as(first.err()).isZero();
         assertThat(first.out()).contains("as a new member").contains("Then readmit d3");
-        scene.backend.start(List.of("d2"));
-        scene.awaitRole("d2", "STANDBY");
-        Said living = readmit("d3", "--lost", "d2");
+        fixture.backend.start(List.of("d2"));
+        fixture.awaitRole("d2", "STANDBY");
+        Result living = readmit("d3", "--lost", "d2");
         assertThat(living.exit()).as(living.err()).isEqualTo(3);
         assertThat(living.err()).contains("node d2 answers");
-        Said second = readmit("d3");
+        Result second = readmit("d3");
         assertThat(second.exit()).as(second.err()).isZero();
-        scene.backend.start(List.of("d3"));
-        scene.allIsWell("local", piece);
-        scene.nothingToSign();
+        fixture.backend.start(List.of("d3"));
+        fixture.allIsWell("local", piece);
+        fixture.nothingToSign();
     }
 
-    private Said readmit(String node, String... more) throws Exception {
+    private Result readmit(String node, String... more) throws Exception {
         List<String> words =
                 new ArrayList<>(
                         List.of(
                                 "readmit",
                                 "--config",
-                                scene.programs.serverConfig(node).toString()));
+                                fixture.programs.serverConfig(node).toString()));
         words.addAll(List.of(more));
-        return scene.holdfast.say(words.toArray(String[]::new));
+        return fixture.holdfast.say(words.toArray(String[]::new));
     }
 
     private static boolean has(StatusView status, String node, String role) {
@@ -199,92 +201,92 @@ class SixNodesIT {
     @Test
     @Order(4)
     void aMemberOfDrLosesItsDiskWhileIdleAndThenLocalIsLost() throws Exception {
-        UUID piece = scene.protect(scene.backUp());
-        scene.backend.kill(List.of("d2"));
-        scene.backend.wipe("d2");
-        scene.backend.start(List.of("d2"));
-        scene.await(
+        UUID piece = fixture.protect(fixture.backUp());
+        fixture.backend.kill(List.of("d2"));
+        fixture.backend.wipe("d2");
+        fixture.backend.start(List.of("d2"));
+        fixture.await(
                 "d2 to end with an empty disk",
-                () -> scene.backend.endings("d2"),
+                () -> fixture.backend.endings("d2"),
                 e -> !e.isEmpty());
-        assertThat(Files.readString(scene.backend.endings("d2").getFirst().log()))
+        assertThat(Files.readString(fixture.backend.endings("d2").getFirst().log()))
                 .contains("has no durable role")
                 .contains("holdfast readmit");
-        scene.backend.kill(List.of("d2"));
+        fixture.backend.kill(List.of("d2"));
 
         // One of three is gone for the record: it is admitted again as a new member.
-        Said readmitted = readmit("d2");
+        Result readmitted = readmit("d2");
         assertThat(readmitted.exit()).as(readmitted.err()).isZero();
         assertThat(readmitted.out()).contains("as a new member");
-        scene.backend.start(List.of("d2"));
-        scene.awaitWell("local");
+        fixture.backend.start(List.of("d2"));
+        fixture.awaitWell("local");
 
         // And once more, with nobody there to admit it: what is protected must survive this.
-        scene.backend.kill(List.of("d2"));
-        scene.backend.wipe("d2");
-        scene.backend.kill(scene.localMachines());
-        scene.backend.start(List.of("d2"));
+        fixture.backend.kill(List.of("d2"));
+        fixture.backend.wipe("d2");
+        fixture.backend.kill(fixture.localMachines());
+        fixture.backend.start(List.of("d2"));
         nervousFailover();
-        scene.assertRestores(piece);
+        fixture.assertRestores(piece);
     }
 
     /** Ordered, interrupted, ordered at two nodes at once, and ordered again when it is done. */
     private void nervousFailover() throws Exception {
         interrupt();
-        List<Said> said = new ArrayList<>();
-        try (Desk second = Desk.of(scene.backend);
+        List<Result> said = new ArrayList<>();
+        try (RemoteCli second = RemoteCli.of(fixture.backend);
                 ExecutorService threads = Executors.newVirtualThreadPerTaskExecutor()) {
-            Commands d1 = scene.holdfast.asking("d1");
-            Commands d3 = scene.holdfast.asking("d3").from(second);
-            Future<Said> one = threads.submit(() -> d1.say("failover", "--yes"));
-            Future<Said> two = threads.submit(() -> d3.say("failover", "--yes"));
+            CliDriver d1 = fixture.holdfast.asking("d1");
+            CliDriver d3 = fixture.holdfast.asking("d3").from(second);
+            Future<Result> one = threads.submit(() -> d1.say("failover", "--yes"));
+            Future<Result> two = threads.submit(() -> d3.say("failover", "--yes"));
             said.add(one.get());
             said.add(two.get());
         }
-        assertThat(said).extracting(Said::exit).as("%s", said).isSubsetOf(0, 3);
-        scene.await(
+        assertThat(said).extracting(Result::exit).as("%s", said).isSubsetOf(0, 3);
+        fixture.await(
                 "one epoch and one lineage at DR",
-                () -> List.of(scene.statusOf("d1"), scene.statusOf("d3")),
+                () -> List.of(fixture.statusOf("d1"), fixture.statusOf("d3")),
                 views ->
                         views.stream().allMatch(v -> v.role().equals("ACTIVE"))
                                 && views.stream().map(StatusView::epoch).distinct().count() == 1
                                 && views.stream().map(StatusView::lineage).distinct().count() == 1);
-        Said again = scene.holdfast.say("failover", "--yes");
+        Result again = fixture.holdfast.say("failover", "--yes");
         assertThat(again.exit()).as(again.err()).isEqualTo(3);
         assertThat(again.err()).contains("This site is ACTIVE already, in epoch");
     }
 
     /** The command is killed as soon as the site has begun to move. */
     private void interrupt() throws Exception {
-        try (Desk third = Desk.of(scene.backend);
+        try (RemoteCli third = RemoteCli.of(fixture.backend);
                 ExecutorService threads = Executors.newVirtualThreadPerTaskExecutor()) {
-            Commands there = scene.holdfast.asking("d1").from(third);
-            Future<Said> killed = threads.submit(() -> there.say("failover", "--yes"));
-            Commands look = scene.holdfast.asking("d1");
-            scene.await(
+            CliDriver there = fixture.holdfast.asking("d1").from(third);
+            Future<Result> killed = threads.submit(() -> there.say("failover", "--yes"));
+            CliDriver look = fixture.holdfast.asking("d1");
+            fixture.await(
                     "d1 to begin",
                     look::status,
                     s -> !s.role().equals("STANDBY") || killed.isDone());
             third.kill();
-            assertThat(killed.get().exit()).isIn(Desk.KILLED, 0);
+            assertThat(killed.get().exit()).isIn(RemoteCli.KILLED, 0);
         }
     }
 
     @Test
     @Order(5)
     void theLostSiteReturnsAndEverythingIsThere() throws Exception {
-        scene.backend.start(scene.localMachines());
-        scene.awaitStatus(
+        fixture.backend.start(fixture.localMachines());
+        fixture.awaitStatus(
                 "local to have returned",
                 s ->
                         s.activeSite().equals("dr")
                                 && s.members().stream()
                                         .filter(m -> m.site().equals("local"))
                                         .allMatch(m -> m.role().equals("STANDBY")));
-        scene.backend.kill(List.of("d2"));
-        Said readmitted = readmit("d2");
+        fixture.backend.kill(List.of("d2"));
+        Result readmitted = readmit("d2");
         assertThat(readmitted.exit()).as(readmitted.err()).isZero();
-        scene.backend.start(List.of("d2"));
-        scene.allIsWell("dr");
+        fixture.backend.start(List.of("d2"));
+        fixture.allIsWell("dr");
     }
 }

@@ -7,13 +7,13 @@ import io.holdfast.catalog.CatalogDatabase;
 import io.holdfast.catalog.CatalogDatabaseConfig;
 import io.holdfast.catalog.CatalogFilter;
 import io.holdfast.chaos.bench.FaultAgent;
-import io.holdfast.chaos.cluster.ClusterBackend.Ending;
-import io.holdfast.chaos.cluster.Commands;
-import io.holdfast.chaos.cluster.Commands.Said;
-import io.holdfast.chaos.cluster.Desk;
+import io.holdfast.chaos.cluster.CliDriver;
+import io.holdfast.chaos.cluster.CliDriver.Result;
+import io.holdfast.chaos.cluster.ClusterBackend.ProgramExit;
+import io.holdfast.chaos.cluster.RemoteCli;
 import io.holdfast.chaos.compare.TreeDigest;
 import io.holdfast.chaos.fault.BitFlip;
-import io.holdfast.chaos.workload.TreeChanges;
+import io.holdfast.chaos.workload.TreeMutator;
 import io.holdfast.node.api.FailoverView;
 import io.holdfast.node.api.JobView;
 import io.holdfast.node.api.LossLedgerView;
@@ -65,23 +65,23 @@ class TwoNodesIT {
     private static final String ONLY_LOCAL_HAS = "10.10.11.91";
     private static final String CHANGED_ALIKE = "10.10.11.92";
 
-    private Scene scene;
+    private ScenarioCluster fixture;
 
-    Scene.Machines machines() {
-        return Scene::namespaces;
+    ScenarioCluster.Machines machines() {
+        return ScenarioCluster::namespaces;
     }
 
     @BeforeAll
     void aCluster() throws Exception {
-        scene =
-                Scene.start(
+        fixture =
+                ScenarioCluster.start(
                         machines(), "p2-small", backend -> backend.limitDisk("d1", DR_DISK_BYTES));
     }
 
     @AfterAll
     void end() throws Exception {
-        if (scene != null) {
-            scene.close();
+        if (fixture != null) {
+            fixture.close();
         }
     }
 
@@ -90,22 +90,22 @@ class TwoNodesIT {
     @Test
     @Order(1)
     void bothSitesStartWhileTheLinkIsDown() throws Exception {
-        String epoch = scene.holdfast.status().epoch();
-        scene.backend.kill(List.of("l1", "d1"));
-        scene.partSites();
-        scene.backend.start(List.of("l1", "d1"));
-        scene.awaitRole("l1", "AWAIT_CONFIRM");
-        scene.awaitRole("d1", "STANDBY");
+        String epoch = fixture.holdfast.status().epoch();
+        fixture.backend.kill(List.of("l1", "d1"));
+        fixture.partSites();
+        fixture.backend.start(List.of("l1", "d1"));
+        fixture.awaitRole("l1", "AWAIT_CONFIRM");
+        fixture.awaitRole("d1", "STANDBY");
         staysUnconfirmed();
-        scene.joinSites();
-        scene.allIsWell("local");
-        assertThat(scene.holdfast.status().epoch()).as("nothing was taken over").isEqualTo(epoch);
+        fixture.joinSites();
+        fixture.allIsWell("local");
+        assertThat(fixture.holdfast.status().epoch()).as("nothing was taken over").isEqualTo(epoch);
     }
 
     /** The local node knows that it was active and does nothing: no job, no promise broken. */
     private void staysUnconfirmed() throws Exception {
-        Commands local = scene.holdfast.asking("l1");
-        Said refused = local.say("backup", Scene.CLIENT);
+        CliDriver local = fixture.holdfast.asking("l1");
+        Result refused = local.say("backup", ScenarioCluster.CLIENT);
         assertThat(refused.exit()).as(refused.err()).isEqualTo(3);
         assertThat(refused.err()).contains("Refused at node l1").contains("AWAIT_CONFIRM");
         // Longer than a node would need to ask around, elect itself, and begin.
@@ -119,19 +119,19 @@ class TwoNodesIT {
     @Test
     @Order(2)
     void localReturnsWhilePartedFromADrThatTookOver() throws Exception {
-        scene.backend.kill(scene.localMachines());
-        FailoverView taken = scene.holdfast.failover();
-        UUID atDr = scene.backUp();
-        scene.partSites();
-        scene.backend.start(scene.localMachines());
-        scene.awaitRole("l1", "AWAIT_CONFIRM");
+        fixture.backend.kill(fixture.localMachines());
+        FailoverView taken = fixture.holdfast.failover();
+        UUID atDr = fixture.backUp();
+        fixture.partSites();
+        fixture.backend.start(fixture.localMachines());
+        fixture.awaitRole("l1", "AWAIT_CONFIRM");
         staysUnconfirmed();
-        assertThat(scene.statusOf("d1").role()).isEqualTo("ACTIVE");
-        scene.joinSites();
-        scene.awaitWell("dr");
-        assertThat(scene.holdfast.status().epoch()).isEqualTo(taken.epoch());
-        scene.protect(atDr);
-        scene.goHome();
+        assertThat(fixture.statusOf("d1").role()).isEqualTo("ACTIVE");
+        fixture.joinSites();
+        fixture.awaitWell("dr");
+        assertThat(fixture.holdfast.status().epoch()).isEqualTo(taken.epoch());
+        fixture.protect(atDr);
+        fixture.goHome();
     }
 
     /**
@@ -141,42 +141,42 @@ class TwoNodesIT {
     @Test
     @Order(3)
     void drTakesOverWhileLocalLivesAndIsOnlyCutOff() throws Exception {
-        Commands dr = scene.holdfast.asking("d1");
-        Commands local = scene.holdfast.asking("l1");
-        scene.holdfast.addReplication(BOTH_CHANGED, "10.50.4.90");
-        scene.holdfast.addReplication(CHANGED_ALIKE, "10.50.4.92");
-        RetentionView.Policy policy = scene.holdfast.retention().policies().getFirst();
-        UUID before = scene.protect(scene.backUp());
-        scene.partSites();
-        UUID here = scene.backUp();
-        assertThat(scene.protection(here)).isEqualTo(Protection.UNPROTECTED);
+        CliDriver dr = fixture.holdfast.asking("d1");
+        CliDriver local = fixture.holdfast.asking("l1");
+        fixture.holdfast.addReplication(BOTH_CHANGED, "10.50.4.90");
+        fixture.holdfast.addReplication(CHANGED_ALIKE, "10.50.4.92");
+        RetentionView.Policy policy = fixture.holdfast.retention().policies().getFirst();
+        UUID before = fixture.protect(fixture.backUp());
+        fixture.partSites();
+        UUID here = fixture.backUp();
+        assertThat(fixture.protection(here)).isEqualTo(Protection.UNPROTECTED);
         local.addReplication(BOTH_CHANGED, "10.50.4.95");
         local.addReplication(ONLY_LOCAL_HAS, "10.50.4.91");
         FailoverView taken = dr.failover();
         UUID there = onlyAt("d1", "l1");
         // Both are active, each in an epoch of its own, and neither knows of the other.
-        assertThat(scene.statusOf("l1").role()).isEqualTo("ACTIVE");
-        assertThat(scene.statusOf("l1").epoch()).isNotEqualTo(taken.epoch());
+        assertThat(fixture.statusOf("l1").role()).isEqualTo("ACTIVE");
+        assertThat(fixture.statusOf("l1").epoch()).isNotEqualTo(taken.epoch());
         assertThat(dr.lossLedger().complete()).isFalse();
         dr.addReplication(BOTH_CHANGED, "10.50.4.97");
         dr.addReplication(CHANGED_ALIKE, "10.50.4.96");
         dr.setRetention(policy.name(), "P120D");
         local.addReplication(CHANGED_ALIKE, "10.50.4.96");
         local.setRetention(policy.name(), "P90D");
-        UUID late = scene.backUp(local);
+        UUID late = fixture.backUp(local);
 
-        scene.joinSites();
-        scene.awaitWell("dr");
+        fixture.joinSites();
+        fixture.awaitWell("dr");
         ReconcileView report =
-                scene.await(
+                fixture.await(
                         "the reconciliation",
-                        scene.holdfast::reconcile,
+                        fixture.holdfast::reconcile,
                         r -> r.state().equals("DONE"));
         assertThat(report.merged())
                 .extracting(ReconcileView.Merged::piece)
                 .as("what only local had is named")
                 .containsExactlyInAnyOrder(here, late);
-        LossLedgerView ledger = scene.holdfast.lossLedger();
+        LossLedgerView ledger = fixture.holdfast.lossLedger();
         assertThat(ledger.complete()).isTrue();
         for (UUID piece : List.of(here, late)) {
             assertThat(ledger.entries())
@@ -187,8 +187,8 @@ class TwoNodesIT {
         }
         settingsAreReported(report, policy);
         settingsAreSettled(policy);
-        scene.protect(there);
-        scene.goHome(before, here, late, there);
+        fixture.protect(there);
+        fixture.goHome(before, here, late, there);
         assertThat(remote(BOTH_CHANGED)).isEqualTo("10.50.4.95");
         assertThat(remote(ONLY_LOCAL_HAS)).isEqualTo("10.50.4.91");
         assertThat(remote(CHANGED_ALIKE)).isEqualTo("10.50.4.96");
@@ -217,12 +217,12 @@ class TwoNodesIT {
         assertThat(remote(BOTH_CHANGED)).isEqualTo("10.50.4.97");
         assertThat(remote(ONLY_LOCAL_HAS)).isEqualTo("none");
         assertThat(retention(policy)).isEqualTo("P120D");
-        Said tooEarly = scene.holdfast.say("switchover", "--to", "local", "--yes");
+        Result tooEarly = fixture.holdfast.say("switchover", "--to", "local", "--yes");
         assertThat(tooEarly.exit()).as(tooEarly.err()).isEqualTo(3);
         assertThat(tooEarly.err()).contains("not signed");
-        scene.holdfast.applyAdditive();
-        scene.holdfast.apply("replication/" + BOTH_CHANGED);
-        assertThat(scene.holdfast.signReconcile().signature()).isNotNull();
+        fixture.holdfast.applyAdditive();
+        fixture.holdfast.apply("replication/" + BOTH_CHANGED);
+        assertThat(fixture.holdfast.signReconcile().signature()).isNotNull();
     }
 
     private static String value(@Nullable ResourceView setting) {
@@ -234,7 +234,7 @@ class TwoNodesIT {
     }
 
     private String remote(String local) throws Exception {
-        return scene.holdfast.replication().stream()
+        return fixture.holdfast.replication().stream()
                 .filter(r -> r.name().equals(local))
                 .findFirst()
                 .map(TwoNodesIT::value)
@@ -242,7 +242,7 @@ class TwoNodesIT {
     }
 
     private String retention(RetentionView.Policy policy) throws Exception {
-        return scene.holdfast.retention().policies().stream()
+        return fixture.holdfast.retention().policies().stream()
                 .filter(p -> p.name().equals(policy.name()))
                 .map(RetentionView.Policy::retention)
                 .findFirst()
@@ -253,38 +253,38 @@ class TwoNodesIT {
     @Test
     @Order(9)
     void drTakesOverByForceWhileLocalAnswers() throws Exception {
-        String epoch = scene.holdfast.status().epoch();
-        UUID before = scene.protect(scene.backUp());
-        Commands dr = scene.holdfast.asking("d1");
-        Said refused = dr.say("failover", "--yes");
+        String epoch = fixture.holdfast.status().epoch();
+        UUID before = fixture.protect(fixture.backUp());
+        CliDriver dr = fixture.holdfast.asking("d1");
+        Result refused = dr.say("failover", "--yes");
         assertThat(refused.exit()).as(refused.err()).isEqualTo(3);
         assertThat(refused.err())
                 .contains("Failover at d1 refused")
                 .contains("Node l1 of site local answers")
                 .contains("--force");
-        assertThat(scene.awaitWell("local").epoch()).isEqualTo(epoch);
+        assertThat(fixture.awaitWell("local").epoch()).isEqualTo(epoch);
 
-        Said forced = dr.say("failover", "--yes", "--force");
+        Result forced = dr.say("failover", "--yes", "--force");
         assertThat(forced.exit()).as(forced.err()).isZero();
-        assertThat(scene.awaitWell("dr").epoch()).isNotEqualTo(epoch);
+        assertThat(fixture.awaitWell("dr").epoch()).isNotEqualTo(epoch);
         ReconcileView report =
-                scene.await(
+                fixture.await(
                         "the reconciliation",
-                        scene.holdfast::reconcile,
+                        fixture.holdfast::reconcile,
                         r -> r.state().equals("DONE"));
         assertThat(report.needsSignature()).as("local had nothing of its own").isFalse();
-        assertThat(scene.holdfast.lossLedger().complete()).isTrue();
-        scene.goHome(before);
+        assertThat(fixture.holdfast.lossLedger().complete()).isTrue();
+        fixture.goHome(before);
     }
 
     /** A backup that is ordered from one node's site. */
     private UUID onlyAt(String node, String other) throws Exception {
-        assertThat(scene.statusOf(node).members())
+        assertThat(fixture.statusOf(node).members())
                 .filteredOn(m -> m.node().equals(other))
                 .extracting(StatusView.Member::reachable)
                 .as("%s is cut off from %s", other, node)
                 .containsExactly(false);
-        return scene.backUp();
+        return fixture.backUp();
     }
 
     // ---------------------------------------------------------------- disks
@@ -292,39 +292,39 @@ class TwoNodesIT {
     @Test
     @Order(6)
     void drRunsFullAndLocalGoesOnAlone() throws Exception {
-        scene.awaitStatus("nothing unprotected", s -> s.unprotectedPieces() == 0);
+        fixture.awaitStatus("nothing unprotected", s -> s.unprotectedPieces() == 0);
         Set<UUID> before = shownProtected();
-        int endings = scene.backend.endings("d1").size();
-        scene.backend.fill("d1", 0);
-        UUID alone = scene.backUp();
+        int endings = fixture.backend.endings("d1").size();
+        fixture.backend.fill("d1", 0);
+        UUID alone = fixture.backUp();
         StatusView alarm =
-                scene.awaitStatus(
+                fixture.awaitStatus(
                         "RPO at risk", s -> s.unprotectedPieces() > 0 && s.rpoSeconds() > 0);
         assertThat(alarm.activeSite()).isEqualTo("local");
-        assertThat(scene.protection(alone)).isEqualTo(Protection.UNPROTECTED);
-        UUID another = scene.backUp();
+        assertThat(fixture.protection(alone)).isEqualTo(Protection.UNPROTECTED);
+        UUID another = fixture.backUp();
         // Longer than a piece needs to become protected where there is room.
         for (int i = 0; i < 20; i++) {
             assertThat(shownProtected()).as("protected, though DR is full").isEqualTo(before);
             Thread.sleep(100);
         }
-        assertThat(scene.holdfast.status().unprotectedPieces()).isGreaterThanOrEqualTo(2);
+        assertThat(fixture.holdfast.status().unprotectedPieces()).isGreaterThanOrEqualTo(2);
         drAnswersOrEnds(endings);
 
-        scene.backend.free("d1");
-        scene.protect(alone);
-        scene.protect(another);
-        scene.awaitStatus("nothing unprotected", s -> s.unprotectedPieces() == 0);
-        assertThat(scene.holdfast.pieces())
+        fixture.backend.free("d1");
+        fixture.protect(alone);
+        fixture.protect(another);
+        fixture.awaitStatus("nothing unprotected", s -> s.unprotectedPieces() == 0);
+        assertThat(fixture.holdfast.pieces())
                 .allSatisfy(p -> assertThat(p.protection()).isEqualTo(Protection.DR_PROTECTED));
-        scene.awaitRole("d1", "STANDBY");
-        int healed = scene.backend.endings("d1").size();
-        scene.allIsWell("local");
-        assertThat(scene.backend.endings("d1")).as("it stays up").hasSize(healed);
+        fixture.awaitRole("d1", "STANDBY");
+        int healed = fixture.backend.endings("d1").size();
+        fixture.allIsWell("local");
+        assertThat(fixture.backend.endings("d1")).as("it stays up").hasSize(healed);
     }
 
     private Set<UUID> shownProtected() throws Exception {
-        return scene.holdfast.pieces().stream()
+        return fixture.holdfast.pieces().stream()
                 .filter(p -> p.protection() == Protection.DR_PROTECTED)
                 .map(PieceView::piece)
                 .collect(Collectors.toSet());
@@ -335,14 +335,14 @@ class TwoNodesIT {
      * any more, and its supervisor starts it until there is room.
      */
     private void drAnswersOrEnds(int before) throws Exception {
-        List<Ending> since =
-                scene.await(
+        List<ProgramExit> since =
+                fixture.await(
                         "d1 to answer or to end",
                         () -> {
-                            List<Ending> all = scene.backend.endings("d1");
-                            List<Ending> ended = all.subList(before, all.size());
+                            List<ProgramExit> all = fixture.backend.endings("d1");
+                            List<ProgramExit> ended = all.subList(before, all.size());
                             if (ended.isEmpty()) {
-                                assertThat(scene.statusOf("d1").role()).isEqualTo("STANDBY");
+                                assertThat(fixture.statusOf("d1").role()).isEqualTo("STANDBY");
                             }
                             return ended;
                         },
@@ -351,7 +351,7 @@ class TwoNodesIT {
             assertThat(since.getFirst().exit()).isEqualTo(EXIT_FATAL);
             assertThat(Files.readString(since.getFirst().log()))
                     .contains("holdfast server d1 ends: ");
-            assertThat(since).extracting(Ending::exit).isSubsetOf(EXIT_FATAL, EXIT_FAILED);
+            assertThat(since).extracting(ProgramExit::exit).isSubsetOf(EXIT_FATAL, EXIT_FAILED);
         }
     }
 
@@ -361,20 +361,20 @@ class TwoNodesIT {
     @Order(5)
     void killsWhileRowsAndPiecesArriveApplyEachOnce() throws Exception {
         for (String victim : List.of("d1", "l1")) {
-            scene.awaitWell("local");
-            UUID piece = scene.backUp();
+            fixture.awaitWell("local");
+            UUID piece = fixture.backUp();
             Thread.sleep(60);
-            scene.backend.kill(List.of(victim));
-            scene.backend.start(List.of(victim));
-            scene.protect(piece);
+            fixture.backend.kill(List.of(victim));
+            fixture.backend.start(List.of(victim));
+            fixture.protect(piece);
         }
         catalogsAreLevel();
-        scene.allIsWell("local");
+        fixture.allIsWell("local");
     }
 
     private void catalogsAreLevel() throws Exception {
         StatusView status =
-                scene.awaitStatus(
+                fixture.awaitStatus(
                         "catalogs that are level",
                         s ->
                                 s.catalogs().stream()
@@ -384,7 +384,8 @@ class TwoNodesIT {
                                         == 1);
         assertThat(status.catalogs())
                 .hasSize(2)
-                .allSatisfy(c -> assertThat(c.pieces()).isEqualTo(scene.holdfast.pieces().size()));
+                .allSatisfy(
+                        c -> assertThat(c.pieces()).isEqualTo(fixture.holdfast.pieces().size()));
     }
 
     /**
@@ -394,37 +395,37 @@ class TwoNodesIT {
     @Test
     @Order(8)
     void theApplyOfARowIsKilledAtEveryStepAndReplayed() throws Exception {
-        scene.awaitStatus("nothing unprotected", s -> s.unprotectedPieces() == 0);
-        scene.backend.kill(List.of("d1"));
-        UUID piece = scene.backUp();
+        fixture.awaitStatus("nothing unprotected", s -> s.unprotectedPieces() == 0);
+        fixture.backend.kill(List.of("d1"));
+        UUID piece = fixture.backUp();
         for (String step : FaultAgent.CATALOG_STEPS) {
-            int before = scene.backend.endings("d1").size();
-            scene.backend.startInstead(
-                    "d1", FaultAgent.server(scene.programs, "d1", "catalog=" + step));
-            Ending ending =
-                    scene.await(
+            int before = fixture.backend.endings("d1").size();
+            fixture.backend.startInstead(
+                    "d1", FaultAgent.server(fixture.programs, "d1", "catalog=" + step));
+            ProgramExit ending =
+                    fixture.await(
                                     "d1 to die when the apply is " + step,
-                                    () -> scene.backend.endings("d1"),
+                                    () -> fixture.backend.endings("d1"),
                                     e -> e.size() > before)
                             .get(before);
             String log = Files.readString(ending.log());
             assertThat(ending.exit()).as(log).isEqualTo(EXIT_KILLED);
             assertThat(log).contains("dies at step " + step);
-            scene.backend.kill(List.of("d1"));
+            fixture.backend.kill(List.of("d1"));
             assertThat(rowsAtDr(piece))
                     .as("rows of %s after a kill when the apply is %s", piece, step)
                     .isEqualTo(step.equals("committed") ? 1 : 0);
-            assertThat(scene.protection(piece)).isEqualTo(Protection.UNPROTECTED);
+            assertThat(fixture.protection(piece)).isEqualTo(Protection.UNPROTECTED);
         }
-        scene.backend.start(List.of("d1"));
-        scene.protect(piece);
+        fixture.backend.start(List.of("d1"));
+        fixture.protect(piece);
         catalogsAreLevel();
-        scene.allIsWell("local");
+        fixture.allIsWell("local");
     }
 
     /** How often a piece stands in the catalog of DR, whose node is down. */
     private long rowsAtDr(UUID piece) throws Exception {
-        Path catalog = scene.programs.data("d1").resolve("catalog");
+        Path catalog = fixture.programs.data("d1").resolve("catalog");
         try (CatalogDatabase dr = CatalogDatabase.open(CatalogDatabaseConfig.embedded(catalog))) {
             return dr
                     .list(CatalogFilter.all(), Optional.empty(), CatalogDatabase.MAX_BATCH)
@@ -441,29 +442,29 @@ class TwoNodesIT {
     @Test
     @Order(10)
     void aBackupThatTakesTooLongGoesOnAtDr() throws Exception {
-        Path big = scene.source.resolve("big");
+        Path big = fixture.source.resolve("big");
         JobView slow = slowBackup(big, 96L << 20, 24L << 20);
-        TreeDigest now = TreeDigest.of(scene.source);
-        SwitchoverView moved = scene.holdfast.switchover("dr", "--drain", "2s");
+        TreeDigest now = TreeDigest.of(fixture.source);
+        SwitchoverView moved = fixture.holdfast.switchover("dr", "--drain", "2s");
         assertThat(moved.steps())
                 .filteredOn(s -> s.name().equals("checkpoint"))
                 .extracting(StepView::detail)
                 .containsExactly("1 backup will go on");
-        scene.backend.heal();
+        fixture.backend.heal();
         JobView stopped =
-                scene.await(
+                fixture.await(
                         "a successor",
-                        () -> scene.holdfast.job(slow.id()),
+                        () -> fixture.holdfast.job(slow.id()),
                         j -> j.continuedBy() != null);
         assertThat(stopped.state()).isEqualTo(JobView.State.CHECKPOINTED);
         assertThat(stopped.message())
                 .startsWith("Checkpointed by the switchover to dr")
                 .endsWith("Goes on at dr as job " + stopped.continuedBy());
-        assertThat(scene.holdfast.pieces())
+        assertThat(fixture.holdfast.pieces())
                 .extracting(PieceView::piece)
                 .as("nothing half done is shown")
                 .doesNotContain(stopped.piece());
-        JobView next = scene.ended(stopped.continuedBy());
+        JobView next = fixture.ended(stopped.continuedBy());
         assertThat(next.state()).as(next.message()).isEqualTo(JobView.State.COMPLETE);
         assertThat(next.epoch()).isEqualTo(moved.epoch());
         assertThat(next.level()).isEqualTo(slow.level());
@@ -472,35 +473,35 @@ class TwoNodesIT {
                 .as("of %s, after %s", big, slow.progress())
                 .isLessThan((96L << 20) - slow.progress().bytesDurable() + (4L << 20))
                 .isGreaterThan((96L << 20) - stopped.progress().bytesStored() - (4L << 20));
-        scene.assertRestores(next.piece(), now);
+        fixture.assertRestores(next.piece(), now);
         goneOnWithOnce(slow.id());
 
         Files.delete(big);
-        scene.goHome();
-        assertThat(scene.holdfast.job(slow.id()).continuedBy())
+        fixture.goHome();
+        assertThat(fixture.holdfast.job(slow.id()).continuedBy())
                 .as("at home, too")
                 .isEqualTo(next.id());
     }
 
     private void goneOnWithOnce(UUID job) throws Exception {
-        assertThat(scene.holdfast.jobs())
+        assertThat(fixture.holdfast.jobs())
                 .filteredOn(j -> job.equals(j.continues()))
                 .extracting(JobView::id)
-                .containsExactly(scene.holdfast.job(job).continuedBy());
+                .containsExactly(fixture.holdfast.job(job).continuedBy());
     }
 
     /** A big new file is backed up over a long line; this much of it is durable. */
     private JobView slowBackup(Path file, long bytes, long durable) throws Exception {
-        scene.awaitStatus(
+        fixture.awaitStatus(
                 "nothing unprotected",
                 s -> s.replication().equals("SYNC") && s.unprotectedPieces() == 0);
-        TreeChanges.writeRandom(file, bytes, bytes);
-        scene.backend.delay(List.of(Scene.LOCAL_AGENT), List.of("l1"), LONG_LINE);
-        UUID job = scene.holdfast.startBackup(Scene.CLIENT).id();
+        TreeMutator.writeRandom(file, bytes, bytes);
+        fixture.backend.delay(List.of(ScenarioCluster.LOCAL_AGENT), List.of("l1"), LONG_LINE);
+        UUID job = fixture.holdfast.startBackup(ScenarioCluster.CLIENT).id();
         JobView now =
-                scene.await(
+                fixture.await(
                         durable + " bytes of the backup",
-                        () -> scene.holdfast.job(job),
+                        () -> fixture.holdfast.job(job),
                         j ->
                                 j.state() != JobView.State.OPEN
                                         || j.progress().bytesDurable() > durable);
@@ -512,15 +513,15 @@ class TwoNodesIT {
     @Test
     @Order(11)
     void aMoveWhoseTargetStandsStillIsTakenBack() throws Exception {
-        Path big = scene.source.resolve("big");
+        Path big = fixture.source.resolve("big");
         JobView slow = slowBackup(big, 64L << 20, 1L << 20);
-        String epoch = scene.holdfast.status().epoch();
-        Commands local = scene.holdfast.asking("l1");
-        Said said;
-        try (Desk second = Desk.of(scene.backend);
+        String epoch = fixture.holdfast.status().epoch();
+        CliDriver local = fixture.holdfast.asking("l1");
+        Result said;
+        try (RemoteCli second = RemoteCli.of(fixture.backend);
                 ExecutorService threads = Executors.newVirtualThreadPerTaskExecutor()) {
-            Commands mover = local.from(second);
-            Future<Said> move =
+            CliDriver mover = local.from(second);
+            Future<Result> move =
                     threads.submit(() ->
                             mover.say(
                                     "switchover",
@@ -531,11 +532,11 @@ class TwoNodesIT {
                                     "2s",
                                     "--barrier",
                                     "3s"));
-            scene.await(
+            fixture.await(
                     "l1 to drain",
                     local::status,
                     s -> s.role().equals("DRAINING") || move.isDone());
-            scene.backend.pause(List.of("d1"));
+            fixture.backend.pause(List.of("d1"));
             said = move.get();
         }
         assertThat(said.exit()).as(said.out() + said.err()).isEqualTo(3);
@@ -546,65 +547,65 @@ class TwoNodesIT {
         assertThat(after.role()).isEqualTo("ACTIVE");
         assertThat(after.epoch()).isEqualTo(epoch);
 
-        scene.backend.heal();
+        fixture.backend.heal();
         JobView stopped =
-                scene.await(
+                fixture.await(
                         "a successor", () -> local.job(slow.id()), j -> j.continuedBy() != null);
         assertThat(stopped.state()).isEqualTo(JobView.State.CHECKPOINTED);
         JobView next =
-                scene.await(
+                fixture.await(
                         "its end",
                         () -> local.job(stopped.continuedBy()),
                         j -> j.state() != JobView.State.OPEN);
         assertThat(next.state()).as(next.message()).isEqualTo(JobView.State.COMPLETE);
         assertThat(next.epoch()).as("it went on here").isEqualTo(epoch);
         Files.delete(big);
-        UUID alone = scene.backUp(local);
+        UUID alone = fixture.backUp(local);
 
-        scene.backend.resume(List.of("d1"));
-        scene.protect(alone);
-        scene.awaitStatus(
+        fixture.backend.resume(List.of("d1"));
+        fixture.protect(alone);
+        fixture.awaitStatus(
                 "nothing unprotected",
                 s -> s.replication().equals("SYNC") && s.unprotectedPieces() == 0);
-        assertThat(scene.awaitWell("local").epoch()).isEqualTo(epoch);
+        assertThat(fixture.awaitWell("local").epoch()).isEqualTo(epoch);
         goneOnWithOnce(slow.id());
-        scene.holdfast.switchover("dr");
-        scene.awaitWell("dr");
-        scene.goHome(alone);
+        fixture.holdfast.switchover("dr");
+        fixture.awaitWell("dr");
+        fixture.goHome(alone);
     }
 
     /** Nobody is active between the promises of a move and its end: some site must be, by itself. */
     @Test
     @Order(12)
     void aMoveEndsByItselfWhoeverDiesInItsMidst() throws Exception {
-        UUID piece = scene.protect(scene.backUp());
+        UUID piece = fixture.protect(fixture.backUp());
         diesInAMove("dr", "d1", "PersistPromise", "dr");
         diesInAMove("local", "l1", "OpenLineage", "local");
         // Who hands over has promised DR's epoch, and the record does not know it.
         diesInAMove("dr", "l1", "PersistPromise", "local");
-        scene.allIsWell("local", piece);
+        fixture.allIsWell("local", piece);
     }
 
     private void diesInAMove(String to, String victim, String step, String ends) throws Exception {
-        scene.backend.kill(List.of(victim));
-        int before = scene.backend.endings(victim).size();
-        scene.backend.startInstead(
-                victim, FaultAgent.server(scene.programs, victim, "site=" + step));
-        scene.awaitWell(to.equals("dr") ? "local" : "dr");
-        try (Desk second = Desk.of(scene.backend);
+        fixture.backend.kill(List.of(victim));
+        int before = fixture.backend.endings(victim).size();
+        fixture.backend.startInstead(
+                victim, FaultAgent.server(fixture.programs, victim, "site=" + step));
+        fixture.awaitWell(to.equals("dr") ? "local" : "dr");
+        try (RemoteCli second = RemoteCli.of(fixture.backend);
                 ExecutorService threads = Executors.newVirtualThreadPerTaskExecutor()) {
-            Commands mover = scene.holdfast.from(second);
+            CliDriver mover = fixture.holdfast.from(second);
             var _ = threads.submit(() -> mover.say("switchover", "--to", to, "--yes"));
-            Ending ending =
-                    scene.await(
+            ProgramExit ending =
+                    fixture.await(
                                     victim + " to die at " + step,
-                                    () -> scene.backend.endings(victim),
+                                    () -> fixture.backend.endings(victim),
                                     e -> e.size() > before)
                             .get(before);
             assertThat(ending.exit()).isEqualTo(EXIT_KILLED);
-            scene.backend.kill(List.of(victim));
-            scene.backend.start(List.of(victim));
-            scene.awaitWell(ends);
+            fixture.backend.kill(List.of(victim));
+            fixture.backend.start(List.of(victim));
+            fixture.awaitWell(ends);
         }
     }
 
@@ -613,58 +614,62 @@ class TwoNodesIT {
     @Test
     @Order(7)
     void aNodeWithATruncatedPromiseIsNotAdmitted() throws Exception {
-        scene.backend.kill(List.of("d1"));
-        Path promise = scene.programs.data("d1").resolve("promise");
+        fixture.backend.kill(List.of("d1"));
+        Path promise = fixture.programs.data("d1").resolve("promise");
         byte[] before = Files.readAllBytes(promise);
         BitFlip.tear(promise, before.length / 2);
-        int endings = scene.backend.endings("d1").size();
-        scene.backend.start(List.of("d1"));
-        scene.await(
-                "d1 to end twice", () -> scene.backend.endings("d1").size(), n -> n >= endings + 2);
-        Path log = scene.backend.endings("d1").getLast().log();
+        int endings = fixture.backend.endings("d1").size();
+        fixture.backend.start(List.of("d1"));
+        fixture.await(
+                "d1 to end twice",
+                () -> fixture.backend.endings("d1").size(),
+                n -> n >= endings + 2);
+        Path log = fixture.backend.endings("d1").getLast().log();
         assertThat(Files.readString(log))
                 .contains("Epoch file " + promise + " is truncated or damaged")
                 .contains("holdfast readmit");
-        UUID alone = scene.backUp();
-        assertThat(scene.protection(alone)).isEqualTo(Protection.UNPROTECTED);
-        assertThat(scene.statusOf("l1").role()).isEqualTo("ACTIVE");
+        UUID alone = fixture.backUp();
+        assertThat(fixture.protection(alone)).isEqualTo(Protection.UNPROTECTED);
+        assertThat(fixture.statusOf("l1").role()).isEqualTo("ACTIVE");
 
-        scene.backend.kill(List.of("d1"));
-        Said readmitted =
-                scene.holdfast.say(
+        fixture.backend.kill(List.of("d1"));
+        Result readmitted =
+                fixture.holdfast.say(
                         "readmit",
                         "--config",
-                        scene.programs.serverConfig("d1").toString(),
+                        fixture.programs.serverConfig("d1").toString(),
                         "--json");
         assertThat(readmitted.exit()).as(readmitted.err()).isZero();
-        scene.backend.start(List.of("d1"));
-        scene.protect(alone);
-        scene.allIsWell("local");
+        fixture.backend.start(List.of("d1"));
+        fixture.protect(alone);
+        fixture.allIsWell("local");
     }
 
     @Test
     @Order(4)
     void aNodeWhoseAddressIsNotInTheMbrMayNotTakeOver() throws Exception {
-        scene.backend.kill(List.of("d1"));
-        Path config = scene.programs.serverConfig("d1");
+        fixture.backend.kill(List.of("d1"));
+        Path config = fixture.programs.serverConfig("d1");
         String right = Files.readString(config);
         Files.writeString(config, right.replace("host: '10.50.4.4'", "host: '10.50.4.99'"));
-        Commands asked = scene.holdfast.asking("d1");
+        CliDriver asked = fixture.holdfast.asking("d1");
         Path context = asked.context();
-        Files.writeString(context, Files.readString(context).replace("10.50.4.4", Scene.UNLISTED));
-        scene.backend.start(List.of("d1"));
-        scene.await("d1 at its other address", asked::status, s -> s.role().equals("STANDBY"));
-        scene.backend.kill(scene.localMachines());
+        Files.writeString(
+                context, Files.readString(context).replace("10.50.4.4", ScenarioCluster.UNLISTED));
+        fixture.backend.start(List.of("d1"));
+        fixture.await("d1 at its other address", asked::status, s -> s.role().equals("STANDBY"));
+        fixture.backend.kill(fixture.localMachines());
         for (String[] failover :
                 new String[][] {{"failover", "--yes"}, {"failover", "--yes", "--force"}}) {
-            Said said = asked.say(failover);
+            Result said = asked.say(failover);
             assertThat(said.exit()).as(said.err()).isEqualTo(3);
-            assertThat(said.err()).contains("The MBR does not list node d1 at " + Scene.UNLISTED);
+            assertThat(said.err())
+                    .contains("The MBR does not list node d1 at " + ScenarioCluster.UNLISTED);
         }
-        scene.backend.kill(List.of("d1"));
+        fixture.backend.kill(List.of("d1"));
         Files.writeString(config, right);
-        scene.backend.start(List.of("d1"));
-        scene.backend.start(scene.localMachines());
-        scene.allIsWell("local");
+        fixture.backend.start(List.of("d1"));
+        fixture.backend.start(fixture.localMachines());
+        fixture.allIsWell("local");
     }
 }

@@ -2,8 +2,8 @@ package io.holdfast.chaos.scenario;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.holdfast.chaos.cluster.Commands;
-import io.holdfast.chaos.cluster.Commands.Said;
+import io.holdfast.chaos.cluster.CliDriver;
+import io.holdfast.chaos.cluster.CliDriver.Result;
 import io.holdfast.node.api.FailoverView;
 import io.holdfast.node.api.Protection;
 import io.holdfast.node.api.StatusView;
@@ -27,62 +27,62 @@ class WitnessIT {
     /** After this much silence DR and the witness hold the other site for lost. */
     private static final long DOWN_SECONDS = 15;
 
-    private Scene scene;
+    private ScenarioCluster fixture;
 
     @BeforeAll
     void aCluster() throws Exception {
-        scene = Scene.start("p3-small", backend -> {});
+        fixture = ScenarioCluster.start("p3-small", backend -> {});
     }
 
     @AfterAll
     void end() throws Exception {
-        if (scene != null) {
-            scene.close();
+        if (fixture != null) {
+            fixture.close();
         }
     }
 
     @Test
     @Order(1)
     void workGoesOnWithoutTheWitness() throws Exception {
-        String epoch = scene.holdfast.status().epoch();
-        scene.backend.kill(scene.profile.witness());
-        scene.awaitStatus("the witness to be missed", s -> !isReachable(s, "w1"));
-        scene.protect(scene.backUp());
-        Said saved = scene.holdfast.say("ack-policy", "availability");
+        String epoch = fixture.holdfast.status().epoch();
+        fixture.backend.kill(fixture.profile.witness());
+        fixture.awaitStatus("the witness to be missed", s -> !isReachable(s, "w1"));
+        fixture.protect(fixture.backUp());
+        Result saved = fixture.holdfast.say("ack-policy", "availability");
         assertThat(saved.exit()).as(saved.err()).isZero();
         assertThat(saved.out()).endsWith("Saved. PROTECTED\n");
         // Nobody is missed who could have prevented it: nothing moves, however long it lasts.
         long until = System.nanoTime() + (DOWN_SECONDS + 2) * 1_000_000_000;
         while (System.nanoTime() < until) {
-            assertThat(scene.statusOf("l1").role()).isEqualTo("ACTIVE");
-            assertThat(scene.statusOf("d1").role()).isEqualTo("STANDBY");
+            assertThat(fixture.statusOf("l1").role()).isEqualTo("ACTIVE");
+            assertThat(fixture.statusOf("d1").role()).isEqualTo("STANDBY");
             Thread.sleep(200);
         }
-        scene.backend.start(scene.profile.witness());
-        scene.allIsWell("local");
-        assertThat(scene.holdfast.status().epoch()).as("nothing was taken over").isEqualTo(epoch);
+        fixture.backend.start(fixture.profile.witness());
+        fixture.allIsWell("local");
+        assertThat(fixture.holdfast.status().epoch()).as("nothing was taken over").isEqualTo(epoch);
     }
 
     @Test
     @Order(2)
     void localIsCutOffFromBoth() throws Exception {
-        String before = scene.holdfast.status().epoch();
-        UUID known = scene.protect(scene.backUp());
+        String before = fixture.holdfast.status().epoch();
+        UUID known = fixture.protect(fixture.backUp());
         // It was killed and has just been started again.
-        Commands witness = scene.holdfast.askingWitness();
-        Said jobs =
-                scene.await(
+        CliDriver witness = fixture.holdfast.askingWitness();
+        Result jobs =
+                fixture.await(
                         "the witness to answer",
                         () -> witness.say("jobs", "--json"),
                         said -> said.exit() == 0);
         assertThat(jobs.out()).contains(Protection.DR_PROTECTED.name());
-        Commands local = scene.holdfast.asking("l1");
-        Commands dr = scene.holdfast.asking("d1");
-        scene.cutOffLocal();
+        CliDriver local = fixture.holdfast.asking("l1");
+        CliDriver dr = fixture.holdfast.asking("d1");
+        fixture.cutOffLocal();
 
         // First the one stops, then the other begins: whoever is seen active leaves none beside it.
         StatusView taken =
-                scene.await(
+                fixture.await(
                         "d1 to take over without a command",
                         () -> {
                             StatusView there = dr.status();
@@ -96,24 +96,24 @@ class WitnessIT {
                         s -> s.role().equals("ACTIVE"));
         actsOnNobody(local);
         assertThat(taken.epoch()).isNotEqualTo(before).endsWith(".dr");
-        UUID atDr = scene.backUp();
-        assertThat(scene.protection(atDr)).isEqualTo(Protection.UNPROTECTED);
-        scene.assertRestores(known);
+        UUID atDr = fixture.backUp();
+        assertThat(fixture.protection(atDr)).isEqualTo(Protection.UNPROTECTED);
+        fixture.assertRestores(known);
         actsOnNobody(local);
         assertThat(local.status().epoch()).as("l1 has heard nothing").isEqualTo(before);
 
-        scene.joinSites();
-        scene.awaitRole("l1", "STANDBY");
-        scene.awaitWell("dr");
-        assertThat(scene.holdfast.status().epoch()).isEqualTo(taken.epoch());
-        scene.nothingToSign();
-        scene.protect(atDr);
-        scene.goHome(known, atDr);
+        fixture.joinSites();
+        fixture.awaitRole("l1", "STANDBY");
+        fixture.awaitWell("dr");
+        assertThat(fixture.holdfast.status().epoch()).isEqualTo(taken.epoch());
+        fixture.nothingToSign();
+        fixture.protect(atDr);
+        fixture.goHome(known, atDr);
     }
 
     /** A backup is refused, and none is under way. */
-    private static void actsOnNobody(Commands local) throws Exception {
-        Said refused = local.say("backup", Scene.CLIENT);
+    private static void actsOnNobody(CliDriver local) throws Exception {
+        Result refused = local.say("backup", ScenarioCluster.CLIENT);
         assertThat(refused.exit()).as(refused.err()).isEqualTo(3);
         assertThat(refused.err()).contains("Refused at node l1").contains("AWAIT_CONFIRM");
         assertThat(local.status().openJobs()).isZero();
@@ -122,14 +122,14 @@ class WitnessIT {
     @Test
     @Order(3)
     void withTheSwitchOffTheOperatorDecides() throws Exception {
-        Said off = scene.holdfast.say("auto-failover", "off", "--reason", "maintenance");
+        Result off = fixture.holdfast.say("auto-failover", "off", "--reason", "maintenance");
         assertThat(off.exit()).as(off.err()).isZero();
         assertThat(off.out()).endsWith("Saved. PROTECTED\n");
-        UUID known = scene.protect(scene.backUp());
-        Commands dr = scene.holdfast.asking("d1");
+        UUID known = fixture.protect(fixture.backUp());
+        CliDriver dr = fixture.holdfast.asking("d1");
         String before = dr.status().epoch();
-        scene.backend.kill(scene.localMachines());
-        scene.await("d1 to lead the record", dr::status, s -> "d1".equals(s.leader()));
+        fixture.backend.kill(fixture.localMachines());
+        fixture.await("d1 to lead the record", dr::status, s -> "d1".equals(s.leader()));
         // From here on only the switch stands in the way; with it on, DR takes over in this time.
         long until = System.nanoTime() + 2 * DOWN_SECONDS * 1_000_000_000;
         while (System.nanoTime() < until) {
@@ -141,17 +141,17 @@ class WitnessIT {
         }
         FailoverView taken = dr.failover();
         assertThat(taken.epoch()).isNotEqualTo(before).endsWith(".dr");
-        scene.assertRestores(known);
-        UUID atDr = scene.backUp();
+        fixture.assertRestores(known);
+        UUID atDr = fixture.backUp();
 
-        scene.backend.start(scene.localMachines());
-        scene.awaitRole("l1", "STANDBY");
-        scene.awaitWell("dr");
-        scene.nothingToSign();
-        scene.protect(atDr);
-        Said on = scene.holdfast.say("auto-failover", "on");
+        fixture.backend.start(fixture.localMachines());
+        fixture.awaitRole("l1", "STANDBY");
+        fixture.awaitWell("dr");
+        fixture.nothingToSign();
+        fixture.protect(atDr);
+        Result on = fixture.holdfast.say("auto-failover", "on");
         assertThat(on.exit()).as(on.err()).isZero();
-        scene.goHome(known, atDr);
+        fixture.goHome(known, atDr);
     }
 
     private static boolean isReachable(StatusView status, String node) {

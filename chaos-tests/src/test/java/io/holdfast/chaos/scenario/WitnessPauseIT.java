@@ -2,9 +2,9 @@ package io.holdfast.chaos.scenario;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.holdfast.chaos.cluster.ClusterBackend.Ending;
-import io.holdfast.chaos.cluster.Commands;
-import io.holdfast.chaos.cluster.Commands.Said;
+import io.holdfast.chaos.cluster.CliDriver;
+import io.holdfast.chaos.cluster.CliDriver.Result;
+import io.holdfast.chaos.cluster.ClusterBackend.ProgramExit;
 import io.holdfast.node.api.JobView;
 import io.holdfast.node.api.StatusView;
 import java.nio.file.Files;
@@ -29,27 +29,27 @@ import org.junit.jupiter.api.TestMethodOrder;
 class WitnessPauseIT {
     private static final int EXIT_FATAL = 70;
 
-    private Scene scene;
+    private ScenarioCluster fixture;
 
     @BeforeAll
     void aCluster() throws Exception {
-        scene = Scene.start("p3-small", backend -> {});
+        fixture = ScenarioCluster.start("p3-small", backend -> {});
     }
 
     @AfterAll
     void end() throws Exception {
-        if (scene != null) {
-            scene.close();
+        if (fixture != null) {
+            fixture.close();
         }
     }
 
     @Test
     @Order(1)
     void forFiveSecondsWhichIsNoDisaster() throws Exception {
-        String epoch = scene.holdfast.status().epoch();
-        Commands dr = scene.holdfast.asking("d1");
+        String epoch = fixture.holdfast.status().epoch();
+        CliDriver dr = fixture.holdfast.asking("d1");
         long since = pause();
-        scene.await(
+        fixture.await(
                 "another to lead the record",
                 dr::status,
                 s -> s.leader() != null && !s.leader().equals("l1"));
@@ -57,59 +57,59 @@ class WitnessPauseIT {
             assertThat(dr.status().role()).isEqualTo("STANDBY");
             Thread.sleep(50);
         }
-        scene.backend.resume(List.of("l1"));
-        scene.awaitWell("local");
-        assertThat(scene.backend.endings("l1")).as("it was short enough to live").isEmpty();
-        scene.allIsWell("local");
-        assertThat(scene.holdfast.status().epoch()).as("nothing was taken over").isEqualTo(epoch);
+        fixture.backend.resume(List.of("l1"));
+        fixture.awaitWell("local");
+        assertThat(fixture.backend.endings("l1")).as("it was short enough to live").isEmpty();
+        fixture.allIsWell("local");
+        assertThat(fixture.holdfast.status().epoch()).as("nothing was taken over").isEqualTo(epoch);
     }
 
     /** Ratis closes its group after a minute without CPU, and the process does not live without it. */
     @Test
     @Order(2)
     void forSeventySecondsAndDrHasTakenOver() throws Exception {
-        String before = scene.holdfast.status().epoch();
-        UUID known = scene.protect(scene.backUp());
-        Commands local = scene.holdfast.asking("l1");
+        String before = fixture.holdfast.status().epoch();
+        UUID known = fixture.protect(fixture.backUp());
+        CliDriver local = fixture.holdfast.asking("l1");
         long since = pause();
-        StatusView taken = scene.awaitRole("d1", "ACTIVE");
+        StatusView taken = fixture.awaitRole("d1", "ACTIVE");
         assertThat(taken.epoch()).isNotEqualTo(before).endsWith(".dr");
-        UUID atDr = scene.backUp();
-        List<UUID> jobs = scene.holdfast.jobs().stream().map(JobView::id).toList();
+        UUID atDr = fixture.backUp();
+        List<UUID> jobs = fixture.holdfast.jobs().stream().map(JobView::id).toList();
         assertThat(seconds(since)).as("a takeover must not take a minute").isLessThan(60);
         while (seconds(since) < 70) {
             Thread.sleep(100);
         }
 
-        scene.backend.resume(List.of("l1"));
+        fixture.backend.resume(List.of("l1"));
         // What it believed when it was stopped is what it first believes now.
-        List<Ending> endings =
-                scene.await(
+        List<ProgramExit> endings =
+                fixture.await(
                         "l1 to end by itself",
                         () -> {
-                            Said asked = local.say("backup", Scene.CLIENT, "--no-wait");
+                            Result asked = local.say("backup", ScenarioCluster.CLIENT, "--no-wait");
                             assertThat(asked.exit()).as(asked.out() + asked.err()).isNotZero();
-                            return scene.backend.endings("l1");
+                            return fixture.backend.endings("l1");
                         },
                         e -> !e.isEmpty());
         assertThat(endings.getFirst().exit()).isEqualTo(EXIT_FATAL);
         assertThat(Files.readString(endings.getFirst().log()))
                 .contains("holdfast server l1 ends: ");
-        scene.awaitRole("l1", "STANDBY");
-        scene.awaitWell("dr");
-        assertThat(scene.holdfast.status().epoch()).isEqualTo(taken.epoch());
-        assertThat(scene.holdfast.jobs())
+        fixture.awaitRole("l1", "STANDBY");
+        fixture.awaitWell("dr");
+        assertThat(fixture.holdfast.status().epoch()).isEqualTo(taken.epoch());
+        assertThat(fixture.holdfast.jobs())
                 .as("no job was begun by it")
                 .extracting(JobView::id)
                 .isEqualTo(jobs);
-        scene.nothingToSign();
-        scene.protect(atDr);
-        scene.goHome(known, atDr);
-        assertThat(scene.backend.endings("l1")).as("once is enough").hasSize(1);
+        fixture.nothingToSign();
+        fixture.protect(atDr);
+        fixture.goHome(known, atDr);
+        assertThat(fixture.backend.endings("l1")).as("once is enough").hasSize(1);
     }
 
     private long pause() throws Exception {
-        scene.backend.pause(List.of("l1"));
+        fixture.backend.pause(List.of("l1"));
         return System.nanoTime();
     }
 

@@ -9,14 +9,14 @@ import io.holdfast.chunk.gc.GcEffect;
 import io.holdfast.chunk.gc.GcEvent;
 import io.holdfast.chunk.gc.GcRulesForTests;
 import io.holdfast.chunk.gc.RetentionPlan;
-import io.holdfast.modeswitch.ChangeKind;
-import io.holdfast.modeswitch.Decision;
+import io.holdfast.modeswitch.EpochChangeKind;
 import io.holdfast.modeswitch.ReplicationState;
 import io.holdfast.modeswitch.SiteEffect;
 import io.holdfast.modeswitch.SiteEvent;
-import io.holdfast.modeswitch.SiteMachine;
 import io.holdfast.modeswitch.SiteRole;
 import io.holdfast.modeswitch.SiteState;
+import io.holdfast.modeswitch.SiteStateMachine;
+import io.holdfast.modeswitch.SiteTransition;
 import io.holdfast.standard.CatalogRecord;
 import io.holdfast.standard.Epoch;
 import io.holdfast.standard.Retention;
@@ -34,8 +34,8 @@ import java.util.random.RandomGenerator;
 /**
  * Two sites, each a server, a catalog and a store, which crash, part, are forced and come home, while backups
  * run, are shipped, protected, expire and are collected. One seed is one run. The deciders are the
- * product's: {@code SiteMachine} says who acts, {@code GcMachine}, {@code Fossils}, {@code Reach} and {@code
- * ClosureProof} run the stores, {@code OutboxApply} the catalogs, {@code RetentionPlan} the expiry. What is
+ * product's: {@code SiteStateMachine} says who acts, {@code GcStateMachine}, {@code FrameGcStates}, {@code ReachableFrames} and {@code
+ * CompletenessProof} run the stores, {@code OutboxApplyPlanner} the catalogs, {@code RetentionPlan} the expiry. What is
  * written here is what a shell does between them, in the order of DR-PROTOCOL 4.1 and 4.2.
  *
  * <p>After every event ({@link #check}) and at every deletion ({@link #deletes}):
@@ -539,7 +539,7 @@ final class DataSimulation implements SimStore.Sweeping {
             return;
         }
         SiteRole before = site.state.role();
-        Decision decision = SiteMachine.step(site.state, event);
+        SiteTransition decision = SiteStateMachine.step(site.state, event);
         site.state = decision.state();
         for (SiteEffect effect : decision.effects()) {
             perform(site, effect);
@@ -634,7 +634,7 @@ final class DataSimulation implements SimStore.Sweeping {
             site.handover = java.util.Optional.of(e.epoch());
             return;
         }
-        boolean forced = e.kind() == ChangeKind.FORCED;
+        boolean forced = e.kind() == EpochChangeKind.FORCED;
         site.lineage = e.epoch();
         site.append(new Entry(Kind.CHANGE, -1, site.site, e.epoch(), now, 0, forced, false));
         newest = e.epoch().compareTo(newest) > 0 ? e.epoch() : newest;

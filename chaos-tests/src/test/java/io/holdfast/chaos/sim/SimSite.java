@@ -1,7 +1,7 @@
 package io.holdfast.chaos.sim;
 
 import io.holdfast.catalog.CatalogChange;
-import io.holdfast.catalog.OutboxApply;
+import io.holdfast.catalog.OutboxApplyPlanner;
 import io.holdfast.catalog.OutboxEntry;
 import io.holdfast.modeswitch.ReplicationState;
 import io.holdfast.modeswitch.SiteConfig;
@@ -232,8 +232,9 @@ final class SimSite {
             Map<UUID, Integer> pieces) {
         int from = (int) applied;
         int to = Math.min(origin.outbox.size(), from + most);
-        OutboxApply.Plan plan = OutboxApply.plan(applied, origin.outbox.subList(from, to));
-        if (!(plan instanceof OutboxApply.Apply apply)) {
+        OutboxApplyPlanner.Plan plan =
+                OutboxApplyPlanner.plan(applied, origin.outbox.subList(from, to));
+        if (!(plan instanceof OutboxApplyPlanner.Apply apply)) {
             throw new IllegalStateException("outbox of " + origin.site + ": " + plan);
         }
         for (OutboxEntry entry : apply.entries()) {

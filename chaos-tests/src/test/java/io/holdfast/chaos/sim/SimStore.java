@@ -1,10 +1,10 @@
 package io.holdfast.chaos.sim;
 
 import io.holdfast.chunk.ChunkId;
-import io.holdfast.chunk.ClosureProof;
+import io.holdfast.chunk.CompletenessProof;
 import io.holdfast.chunk.FrameKind;
-import io.holdfast.chunk.Reach;
-import io.holdfast.chunk.gc.Fossils;
+import io.holdfast.chunk.ReachableFrames;
+import io.holdfast.chunk.gc.FrameGcStates;
 import io.holdfast.chunk.gc.GcDecision;
 import io.holdfast.chunk.gc.GcEffect;
 import io.holdfast.chunk.gc.GcEvent;
@@ -26,8 +26,8 @@ import java.util.UUID;
 import java.util.function.BiFunction;
 
 /**
- * One site's store: frames in a log, durable up to a point, under the product's own {@code Fossils}, {@code
- * GcMachine}, {@code Reach} and {@code ClosureProof}. A crash takes what was not durable.
+ * One site's store: frames in a log, durable up to a point, under the product's own {@code FrameGcStates}, {@code
+ * GcStateMachine}, {@code ReachableFrames} and {@code CompletenessProof}. A crash takes what was not durable.
  */
 final class SimStore {
     static final GcState.Config CONFIG =
@@ -47,8 +47,8 @@ final class SimStore {
     private final int[] pieceRoot;
     private int durable;
     private long present;
-    private ClosureProof proof = new ClosureProof();
-    final Fossils fossils = new Fossils();
+    private CompletenessProof proof = new CompletenessProof();
+    final FrameGcStates fossils = new FrameGcStates();
     private GcState gc;
     private GcState savedGc;
     private SortedMap<Long, BitSet> savedFossils = new TreeMap<>();
@@ -149,7 +149,7 @@ final class SimStore {
 
     private void touch(UUID session, int frame) {
         int number = numbers[frame];
-        boolean fossil = fossils.fate(number) == Fossils.Fate.FOSSIL;
+        boolean fossil = fossils.fate(number) == FrameGcStates.Fate.FOSSIL;
         if (mutation == Mutation.G2_FOSSIL_NOT_RESURRECTED && fossil) {
             // told, but nothing is done
         } else if (mutation == Mutation.G2_HAVE_IS_NO_PIN) {
@@ -203,7 +203,7 @@ final class SimStore {
             }
         }
         look();
-        proof = new ClosureProof();
+        proof = new CompletenessProof();
         told.clear();
         fossils.open(savedDeleted);
         if (mutation == Mutation.G3_FOSSILS_SURVIVE_CRASH) {
@@ -222,7 +222,7 @@ final class SimStore {
                 .forEach(run -> run.sessions().forEach(s -> step(new GcEvent.SessionEnded(s))));
     }
 
-    private final class View implements ClosureProof.Held {
+    private final class View implements CompletenessProof.StoredFrames {
         private final UUID session;
 
         View(UUID session) {
@@ -343,7 +343,7 @@ final class SimStore {
         }
         from.or(fossils.pinned());
         try {
-            Reach.from(from, this::children, walkReached);
+            ReachableFrames.from(from, this::children, walkReached);
         } catch (IOException e) {
             throw new UncheckedIOException(e);
         }
@@ -374,7 +374,8 @@ final class SimStore {
         long fossil = 0;
         for (long frames : told.values()) {
             for (int frame : Frames.list(frames)) {
-                if (numbers[frame] >= 0 && fossils.fate(numbers[frame]) == Fossils.Fate.FOSSIL) {
+                if (numbers[frame] >= 0
+                        && fossils.fate(numbers[frame]) == FrameGcStates.Fate.FOSSIL) {
                     fossil |= 1L << frame;
                 }
             }

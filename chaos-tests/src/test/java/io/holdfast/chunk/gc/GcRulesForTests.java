@@ -4,7 +4,7 @@ import java.util.List;
 import java.util.Set;
 import java.util.function.BiFunction;
 
-/** Lets the joint simulation switch off clauses of {@link GcMachine}. */
+/** Lets the joint simulation switch off clauses of {@link GcStateMachine}. */
 public final class GcRulesForTests {
     private static final List<String> CLAUSES =
             List.of(
@@ -31,10 +31,10 @@ public final class GcRulesForTests {
         for (int i = 0; i < on.length; i++) {
             on[i] = !clauses.contains(CLAUSES.get(i));
         }
-        GcMachine.Rules rules =
-                new GcMachine.Rules(
+        GcStateMachine.Rules rules =
+                new GcStateMachine.Rules(
                         on[0], on[1], on[2], on[3], on[4], on[5], on[6], on[7], on[8], on[9],
                         on[10]);
-        return (state, event) -> GcMachine.step(state, event, rules);
+        return (state, event) -> GcStateMachine.step(state, event, rules);
     }
 }

@@ -43,7 +43,7 @@ final class AckPolicyCommand extends ApiCommand {
     private String reason = "";
 
     @Override
-    int run(ClusterClient cluster, Output output) {
+    int run(ClusterClient cluster, CommandOutput output) {
         Policy chosen = policy;
         if (chosen == null) {
             StatusView now = cluster.read(api -> api.status());

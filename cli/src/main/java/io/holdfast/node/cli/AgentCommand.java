@@ -1,7 +1,7 @@
 package io.holdfast.node.cli;
 
 import io.holdfast.agent.AgentMain;
-import io.holdfast.common.FileAccess;
+import io.holdfast.common.FileAccessCheck;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -27,9 +27,9 @@ final class AgentCommand implements Callable<Integer> {
 
     @Override
     public Integer call() throws IOException {
-        FileAccess.requireReadable(config);
+        FileAccessCheck.requireReadable(config);
         if (!Files.isRegularFile(config)) {
-            throw new Problem(
+            throw new CliException(
                     ExitCode.USAGE,
                     "There is no configuration " + config + ".",
                     "Name the agent.json that client add wrote: DIR/agents/NAME-local/agent.json.");

@@ -5,8 +5,8 @@ import io.holdfast.node.api.AlertApi;
 import io.holdfast.node.api.CertificateView;
 import io.holdfast.node.api.ResourceView;
 import io.holdfast.node.init.AlertSecret;
-import io.holdfast.node.resourcefile.Kind;
-import io.holdfast.node.resourcefile.RecordPlan;
+import io.holdfast.node.resourcefile.ApplyPlan;
+import io.holdfast.node.resourcefile.ResourceKind;
 import io.holdfast.standard.AlertResource;
 import io.holdfast.standard.Resource;
 import io.holdfast.standard.TextFiles;
@@ -30,10 +30,10 @@ import picocli.CommandLine.Command;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
 
-/** Alerts. {@link RecordCommands} has what all resources have; here is what is theirs alone. */
+/** Alerts. {@link ResourceCommands} has what all resources have; here is what is theirs alone. */
 @Command(
         name = "alert",
-        subcommands = {AlertCommand.Listing.class, AlertCommand.Trial.class},
+        subcommands = {AlertCommand.Listing.class, AlertCommand.SendTest.class},
         footer = {"", "Example: holdfast alert add chat --via slack --secret-file url.txt"})
 final class AlertCommand {
     private static List<ResourceView> all(ClusterClient cluster) {
@@ -47,10 +47,11 @@ final class AlertCommand {
             footer = {"", "Example: holdfast alert list"})
     static final class Listing extends ApiCommand {
         @Override
-        int run(ClusterClient cluster, Output output) {
+        int run(ClusterClient cluster, CommandOutput output) {
             List<ResourceView> all = all(cluster);
-            Text.Table table =
-                    new Text.Table("ALERT", "VIA", "TO", "SEVERITY", "OWNER", "GROUP", "SECRET");
+            CliFormat.Table table =
+                    new CliFormat.Table(
+                            "ALERT", "VIA", "TO", "SEVERITY", "OWNER", "GROUP", "SECRET");
             for (ResourceView view : all) {
                 AlertResource alert = AlertResource.of(view.toResource());
                 table.row(
@@ -82,31 +83,31 @@ final class AlertCommand {
             description =
                     "Have every node send a test: each may be the one that is left to tell. Ends with 1 when one cannot.",
             footer = {"", "Example: holdfast alert test ops"})
-    static final class Trial extends ApiCommand {
+    static final class SendTest extends ApiCommand {
         @Parameters(arity = "0..1", paramLabel = "NAME", description = "The alert. Default: all.")
         private @Nullable String name;
 
         @Override
-        int run(ClusterClient cluster, Output output) {
+        int run(ClusterClient cluster, CommandOutput output) {
             List<String> names =
                     name != null
                             ? List.of(name)
                             : all(cluster).stream().map(ResourceView::name).toList();
             if (names.isEmpty()) {
-                throw new Problem(
+                throw new CliException(
                         ExitCode.FAILED,
                         "There is no alert: nobody is told.",
                         "See: holdfast alert add --help");
             }
             List<AlertApi.AlertTried> tried = new ArrayList<>();
-            try (Output.Progress progress = output.progress()) {
+            try (CommandOutput.Progress progress = output.progress()) {
                 for (String alert : names) {
                     progress.show("Each node sends alert " + alert + " ...");
                     tried.addAll(
                             cluster.write(api -> api.testAlert(new AlertApi.AlertTrial(alert))));
                 }
             }
-            Text.Table table = new Text.Table("ALERT", "NODE", "TEST");
+            CliFormat.Table table = new CliFormat.Table("ALERT", "NODE", "TEST");
             tried.forEach(t ->
                     table.row(
                             t.alert(),
@@ -144,7 +145,7 @@ final class AlertCommand {
         }
 
         /** The same change, with a secret where one is given or needed. */
-        RecordPlan.Change into(RecordPlan.Change change, ClusterClient cluster, Output output)
+        ApplyPlan.Change into(ApplyPlan.Change change, ClusterClient cluster, CommandOutput output)
                 throws IOException {
             Resource resource = change.resource().toResource();
             AlertResource alert = AlertResource.of(resource);
@@ -161,7 +162,7 @@ final class AlertCommand {
                 return change;
             }
             if (!alert.needsSecret()) {
-                throw new Problem(
+                throw new CliException(
                         ExitCode.USAGE,
                         "Alert " + alert.name() + " has no use for a secret; nothing was changed.",
                         "A password goes with --user.");
@@ -172,15 +173,15 @@ final class AlertCommand {
                             read(alert),
                             keys(cluster, output, alert.name()),
                             new SecureRandom());
-            List<RecordPlan.Difference> fields = new ArrayList<>(change.fields());
+            List<ApplyPlan.Difference> fields = new ArrayList<>(change.fields());
             fields.add(
-                    new RecordPlan.Difference(
+                    new ApplyPlan.Difference(
                             "secret",
                             AlertSecret.isMissing(resource) ? "" : "the old one",
                             "sealed"));
-            return new RecordPlan.Change(
+            return new ApplyPlan.Change(
                     change.verb(),
-                    Kind.ALERT,
+                    ResourceKind.ALERT,
                     ResourceView.of(sealed, change.resource().version()),
                     fields);
         }
@@ -198,7 +199,7 @@ final class AlertCommand {
                         .flatMap(t -> Optional.ofNullable(t.readPassword("The " + what + ": ")))
                         .map(String::new)
                         .orElseThrow(() ->
-                                new Problem(
+                                new CliException(
                                         ExitCode.USAGE,
                                         "Alert "
                                                 + alert.name()
@@ -209,7 +210,7 @@ final class AlertCommand {
             }
             if (!Files.isReadable(file) || Files.isDirectory(file)) {
                 // Not by its name: that may be the secret itself.
-                throw new Problem(
+                throw new CliException(
                         ExitCode.USAGE,
                         "--secret-file names no file that you can read.",
                         "Write the " + what + " into one.");
@@ -222,7 +223,7 @@ final class AlertCommand {
 
         /** Of the nodes that show a good certificate of this cluster. */
         private static Map<String, PublicKey> keys(
-                ClusterClient cluster, Output output, String alert) throws IOException {
+                ClusterClient cluster, CommandOutput output, String alert) throws IOException {
             Map<String, PublicKey> keys = new TreeMap<>();
             for (CertificateView view : cluster.read(api -> api.certificates())) {
                 if (!view.identity().startsWith(PeerIdentity.NODE + "/")) {

@@ -24,9 +24,10 @@ abstract class ApiCommand implements Callable<Integer> {
     }
 
     /** Does it; answers an exit code. */
-    abstract int run(ClusterClient cluster, Output output) throws Exception;
+    abstract int run(ClusterClient cluster, CommandOutput output) throws Exception;
 
-    Output output() {
-        return new Output(spec.commandLine().getOut(), spec.commandLine().getErr(), options.json());
+    CommandOutput output() {
+        return new CommandOutput(
+                spec.commandLine().getOut(), spec.commandLine().getErr(), options.json());
     }
 }

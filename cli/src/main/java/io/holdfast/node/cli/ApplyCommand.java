@@ -6,11 +6,11 @@ import io.holdfast.node.api.Requests;
 import io.holdfast.node.api.ResourceView;
 import io.holdfast.node.api.Saved;
 import io.holdfast.node.init.ClusterInit;
-import io.holdfast.node.resourcefile.Kind;
-import io.holdfast.node.resourcefile.RecordFile;
-import io.holdfast.node.resourcefile.RecordPlan;
-import io.holdfast.node.resourcefile.RecordPlan.Change;
-import io.holdfast.node.resourcefile.RecordPlan.Verb;
+import io.holdfast.node.resourcefile.ApplyPlan;
+import io.holdfast.node.resourcefile.ApplyPlan.Change;
+import io.holdfast.node.resourcefile.ApplyPlan.Verb;
+import io.holdfast.node.resourcefile.ResourceKind;
+import io.holdfast.node.resourcefile.ResourceYamlFile;
 import io.holdfast.standard.ClientResource;
 import io.holdfast.standard.Resource;
 import io.holdfast.standard.Site;
@@ -80,30 +80,34 @@ final class ApplyCommand extends ApiCommand {
             description = "Print lines to paste for new clients, in the place of folders.")
     private boolean invite;
 
-    @Mixin private Confirmation confirmation = new Confirmation();
+    @Mixin private ConfirmationOptions confirmation = new ConfirmationOptions();
 
     /** What is shown of it in JSON. */
     private record Shown(
             List<Change> changes, List<String> onlyInTheRecord, ForecastView forecast) {}
 
     @Override
-    int run(ClusterClient cluster, Output output) throws Exception {
+    int run(ClusterClient cluster, CommandOutput output) throws Exception {
         String name = file.toString().equals("-") ? "standard input" : file.toString();
         byte[] bytes =
                 file.toString().equals("-") ? System.in.readAllBytes() : Files.readAllBytes(file);
         TextFiles.encodingWarning(name, bytes).ifPresent(output::note);
-        RecordFile parsed = RecordFile.parse(name, TextFiles.decode(bytes));
+        ResourceYamlFile parsed = ResourceYamlFile.parse(name, TextFiles.decode(bytes));
         parsed.warnings(name).forEach(output::note);
-        RecordPlan plan =
-                RecordPlan.of(
-                        name, parsed, cluster.read(api -> api.resources(null)), prune, Jobs::newId);
+        ApplyPlan plan =
+                ApplyPlan.of(
+                        name,
+                        parsed,
+                        cluster.read(api -> api.resources(null)),
+                        prune,
+                        JobCommandSupport::newId);
         if (plan.isEmpty()) {
             output.result(
                     new Shown(List.of(), plan.others(), none()),
                     "Nothing to change: the record is as " + name + " says.\n" + others(plan));
             return ExitCode.DONE;
         }
-        Costs costs = Costs.of(cluster, plan.request());
+        ImpactPreview costs = ImpactPreview.of(cluster, plan.request());
         String shown = lines(plan) + others(plan);
         if (dryRun) {
             boolean refused = !costs.forecast().refused().isEmpty();
@@ -119,12 +123,12 @@ final class ApplyCommand extends ApiCommand {
         output.note(shown.stripTrailing());
         costs.accept(cluster, confirmation, output);
         List<Path> folders = new ArrayList<>();
-        DedupDomains domains = new DedupDomains(cluster, passphraseFile);
+        DedupDomainAssigner domains = new DedupDomainAssigner(cluster, passphraseFile);
         List<Change> changes = new ArrayList<>();
         for (Change change : plan.changes()) {
             changes.add(domains.withMove(change));
         }
-        plan = new RecordPlan(changes, plan.others());
+        plan = new ApplyPlan(changes, plan.others());
         Saved<?> saved = write(cluster, plan, output, folders);
         output.saved(
                 saved.with(new Shown(plan.changes(), plan.others(), costs.forecast())),
@@ -145,10 +149,10 @@ final class ApplyCommand extends ApiCommand {
      * @param folders gets those of new agents
      */
     private Saved<?> write(
-            ClusterClient cluster, RecordPlan plan, Output output, List<Path> folders)
+            ClusterClient cluster, ApplyPlan plan, CommandOutput output, List<Path> folders)
             throws IOException {
         List<Change> clients =
-                plan.of(Verb.ADD).stream().filter(c -> c.kind() == Kind.CLIENT).toList();
+                plan.of(Verb.ADD).stream().filter(c -> c.kind() == ResourceKind.CLIENT).toList();
         List<ResourceView> put =
                 plan.changes().stream()
                         .filter(c -> c.verb() != Verb.REMOVE && !clients.contains(c))
@@ -163,7 +167,7 @@ final class ApplyCommand extends ApiCommand {
                 cluster.read(api -> api.resources(Resource.Type.DOMAIN_KEY.word())).stream()
                         .map(ResourceView::toResource)
                         .toList();
-        try (Output.Progress progress = output.progress()) {
+        try (CommandOutput.Progress progress = output.progress()) {
             int done = 0;
             for (Change client : clients) {
                 progress.show(
@@ -173,7 +177,7 @@ final class ApplyCommand extends ApiCommand {
                                 + ++done
                                 + " of "
                                 + clients.size());
-                Enrolment.Enrolled enrolled =
+                AgentEnroller.Enrolled enrolled =
                         enrol(cluster, client.resource().toResource(), keys, progress);
                 saved.add(enrolled.stored());
                 folders.addAll(enrolled.folders());
@@ -186,15 +190,18 @@ final class ApplyCommand extends ApiCommand {
         return saved.getLast();
     }
 
-    private static List<java.util.UUID> gone(RecordPlan plan, boolean clients) {
+    private static List<java.util.UUID> gone(ApplyPlan plan, boolean clients) {
         return plan.of(Verb.REMOVE).stream()
-                .filter(c -> clients == (c.kind() == Kind.CLIENT))
+                .filter(c -> clients == (c.kind() == ResourceKind.CLIENT))
                 .map(c -> c.resource().id())
                 .toList();
     }
 
-    private Enrolment.Enrolled enrol(
-            ClusterClient cluster, Resource client, List<Resource> keys, Output.Progress progress)
+    private AgentEnroller.Enrolled enrol(
+            ClusterClient cluster,
+            Resource client,
+            List<Resource> keys,
+            CommandOutput.Progress progress)
             throws IOException {
         String wanted = ClientResource.of(client).domainKey();
         Resource key =
@@ -202,21 +209,21 @@ final class ApplyCommand extends ApiCommand {
                         .filter(k -> k.name().equals(wanted))
                         .findFirst()
                         .orElseThrow(() ->
-                                new Problem(
+                                new CliException(
                                         ExitCode.FAILED,
                                         "There is no domain key " + wanted + ".",
                                         "Name one that there is in the client's domainKey."));
         ResourceView added = ResourceView.of(client, 0);
-        ClientKeys first = Enrolment.firstKeys(cluster, client, key, passphraseFile);
+        ClientKeys first = AgentEnroller.firstKeys(cluster, client, key, passphraseFile);
         if (!invite) {
-            return Enrolment.enrol(cluster, clusterDir, added, first);
+            return AgentEnroller.enrol(cluster, clusterDir, added, first);
         }
-        Saved<Inviting.Agents> invited =
-                new Inviting(cluster, new Validity())
+        Saved<InvitationIssuer.Agents> invited =
+                new InvitationIssuer(cluster, new InviteExpiryOption())
                         .agents(added, first, List.of(Site.LOCAL, Site.DR));
         // At once: no token can be shown again, and the next client may fail.
         progress.note(invited.result().text());
-        return new Enrolment.Enrolled(invited.with(invited.result().client()), List.of());
+        return new AgentEnroller.Enrolled(invited.with(invited.result().client()), List.of());
     }
 
     // ---------------------------------------------------------------- text
@@ -235,21 +242,21 @@ final class ApplyCommand extends ApiCommand {
 
     /** What somebody has to do with the agents of a client that was changed, a line each. */
     static List<String> toDo(Change change) {
-        if (change.kind() == Kind.ALERT && change.verb() != Verb.REMOVE) {
+        if (change.kind() == ResourceKind.ALERT && change.verb() != Verb.REMOVE) {
             return AlertCommand.toDo(change.resource());
         }
-        if (change.kind() == Kind.CATALOG
+        if (change.kind() == ResourceKind.CATALOG
                 && change.verb() == Verb.CHANGE
                 && change.fields().stream().anyMatch(f -> f.key().equals("address"))) {
             return List.of(
                     "A new database there is filled from DR's. Without DR it gets only what the record remembers; for the rest: holdfast catalog rebuild --help");
         }
-        if (change.kind() != Kind.CLIENT || change.verb() != Verb.CHANGE) {
+        if (change.kind() != ResourceKind.CLIENT || change.verb() != Verb.CHANGE) {
             return List.of();
         }
         String name = change.resource().name();
-        List<String> lines = new ArrayList<>(DedupDomains.consequences(change));
-        for (RecordPlan.Difference field : change.fields()) {
+        List<String> lines = new ArrayList<>(DedupDomainAssigner.consequences(change));
+        for (ApplyPlan.Difference field : change.fields()) {
             boolean atDr = field.key().equals("drAddress");
             if (field.key().equals("catalog")) {
                 lines.add(
@@ -278,21 +285,21 @@ final class ApplyCommand extends ApiCommand {
         return lines;
     }
 
-    private static String toDo(RecordPlan plan, List<Path> folders) {
+    private static String toDo(ApplyPlan plan, List<Path> folders) {
         List<String> lines =
                 new ArrayList<>(plan.changes().stream().flatMap(c -> toDo(c).stream()).toList());
         if (!folders.isEmpty()) {
-            Enrolment.start(folders).lines().forEach(lines::add);
+            AgentEnroller.start(folders).lines().forEach(lines::add);
         }
         return lines.stream().limit(SHOWN).collect(Collectors.joining("\n"))
                 + (lines.size() > SHOWN
-                        ? "\nAnd " + Text.count(lines.size() - SHOWN) + " more of these."
+                        ? "\nAnd " + CliFormat.count(lines.size() - SHOWN) + " more of these."
                         : "");
     }
 
-    private static String field(Verb verb, RecordPlan.Difference field) {
+    private static String field(Verb verb, ApplyPlan.Difference field) {
         String after = shown(field.after());
-        if (verb == Verb.CHANGE && field.key().equals(DedupDomains.FIELD)) {
+        if (verb == Verb.CHANGE && field.key().equals(DedupDomainAssigner.FIELD)) {
             return field.key() + " " + keyName(field.before()) + " -> " + keyName(field.after());
         }
         return verb == Verb.ADD
@@ -308,36 +315,36 @@ final class ApplyCommand extends ApiCommand {
         return value.isEmpty() ? "none" : value.replace("\n", " ");
     }
 
-    private static String lines(RecordPlan plan) {
+    private static String lines(ApplyPlan plan) {
         StringBuilder text = new StringBuilder();
         plan.changes().stream().limit(SHOWN).forEach(c -> text.append(line(c)).append('\n'));
         if (plan.changes().size() > SHOWN) {
             text.append("And ")
-                    .append(Text.count(plan.changes().size() - SHOWN))
+                    .append(CliFormat.count(plan.changes().size() - SHOWN))
                     .append(" more; all: --dry-run --json\n");
         }
         return text.toString();
     }
 
-    private String others(RecordPlan plan) {
+    private String others(ApplyPlan plan) {
         if (plan.others().isEmpty()) {
             return "";
         }
         return "In the record alone, and left as they are: "
                 + plan.others().stream().limit(12).collect(Collectors.joining(", "))
                 + (plan.others().size() > 12
-                        ? " and " + Text.count(plan.others().size() - 12) + " more"
+                        ? " and " + CliFormat.count(plan.others().size() - 12) + " more"
                         : "")
                 + (prune ? ".\n" : ". To remove them: --prune.\n");
     }
 
-    private static String sums(RecordPlan plan, String before) {
+    private static String sums(ApplyPlan plan, String before) {
         return before
-                + Text.count(plan.of(Verb.ADD).size())
+                + CliFormat.count(plan.of(Verb.ADD).size())
                 + " added, "
-                + Text.count(plan.of(Verb.CHANGE).size())
+                + CliFormat.count(plan.of(Verb.CHANGE).size())
                 + " changed, "
-                + Text.count(plan.of(Verb.REMOVE).size())
+                + CliFormat.count(plan.of(Verb.REMOVE).size())
                 + " removed.";
     }
 }

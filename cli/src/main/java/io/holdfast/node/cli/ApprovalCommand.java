@@ -35,7 +35,7 @@ final class ApprovalCommand {
                         "Request "
                                 + request.id()
                                 + " of "
-                                + Text.time(request.asked())
+                                + CliFormat.time(request.asked())
                                 + ": "
                                 + request.state()
                                 + "\n");
@@ -54,7 +54,7 @@ final class ApprovalCommand {
                 + "It has "
                 + request.signed().size()
                 + " of 2 signatures, and lapses at "
-                + Text.time(request.until())
+                + CliFormat.time(request.until())
                 + ".\n";
     }
 
@@ -69,10 +69,10 @@ final class ApprovalCommand {
     }
 
     private static int written(
-            ClusterClient cluster, Output output, Function<NodeApi, Saved<Request>> call) {
+            ClusterClient cluster, CommandOutput output, Function<NodeApi, Saved<Request>> call) {
         Saved<Request> saved = cluster.write(call);
         if (saved.result().state() == ApprovalApi.State.WAITING) {
-            Hosted.leavesWaiting();
+            CommandSandbox.leavesWaiting();
         }
         output.saved(saved, withNext(saved.result()));
         return ExitCode.DONE;
@@ -98,7 +98,7 @@ final class ApprovalCommand {
                     .filter(r -> r.id().equals(id))
                     .findFirst()
                     .orElseThrow(() ->
-                            new Problem(
+                            new CliException(
                                     ExitCode.FAILED,
                                     "There is no request " + id + " for you.",
                                     "See: holdfast approval list."));
@@ -106,7 +106,7 @@ final class ApprovalCommand {
     }
 
     /** What makes a request about four eyes themselves. */
-    abstract static class Asking extends ApiCommand {
+    abstract static class RequestCommand extends ApiCommand {
         @Option(
                 names = "--reason",
                 paramLabel = "TEXT",
@@ -121,15 +121,15 @@ final class ApprovalCommand {
             footer = {"", "Example: holdfast approval list --json"})
     static final class Listing extends ApiCommand {
         @Override
-        int run(ClusterClient cluster, Output output) {
+        int run(ClusterClient cluster, CommandOutput output) {
             ApprovalApi.Approvals all = cluster.read(NodeApi::approvals);
-            Text.Table table = new Text.Table("REQUEST", "STATE", "ASKED", "BY", "TO");
+            CliFormat.Table table = new CliFormat.Table("REQUEST", "STATE", "ASKED", "BY", "TO");
             all.requests()
                     .forEach(r ->
                             table.row(
                                     r.id().toString(),
                                     r.state().name(),
-                                    Text.time(r.asked()),
+                                    CliFormat.time(r.asked()),
                                     r.by(),
                                     r.what()));
             output.result(
@@ -151,7 +151,7 @@ final class ApprovalCommand {
             footer = {"", "Example: holdfast approval show 5e6f7a8b"})
     static final class Show extends OfOne {
         @Override
-        int run(ClusterClient cluster, Output output) {
+        int run(ClusterClient cluster, CommandOutput output) {
             Request request = request(cluster);
             output.result(request, withNext(request));
             return ExitCode.DONE;
@@ -165,10 +165,10 @@ final class ApprovalCommand {
                     "Sign for a request. With the second signature it is carried out at once.",
             footer = {"", "Example: holdfast approval approve 5e6f7a8b"})
     static final class Approve extends OfOne {
-        @Mixin private Confirmation confirmation = new Confirmation();
+        @Mixin private ConfirmationOptions confirmation = new ConfirmationOptions();
 
         @Override
-        int run(ClusterClient cluster, Output output) {
+        int run(ClusterClient cluster, CommandOutput output) {
             Request request = request(cluster);
             confirmation.require(cluster.context().name(), text(request).strip(), output);
             return written(
@@ -193,7 +193,7 @@ final class ApprovalCommand {
         private String reason = "";
 
         @Override
-        int run(ClusterClient cluster, Output output) {
+        int run(ClusterClient cluster, CommandOutput output) {
             UUID id = request(cluster).id();
             return written(cluster, output, api -> api.reject(new ApprovalApi.Verdict(id, reason)));
         }
@@ -205,9 +205,9 @@ final class ApprovalCommand {
             description =
                     "Ask for four eyes. You and the person who approves this are the first two who count.",
             footer = {"", "Example: holdfast approval on"})
-    static final class On extends Asking {
+    static final class On extends RequestCommand {
         @Override
-        int run(ClusterClient cluster, Output output) {
+        int run(ClusterClient cluster, CommandOutput output) {
             return written(
                     cluster,
                     output,
@@ -220,9 +220,9 @@ final class ApprovalCommand {
             name = "off",
             description = "Ask to do without four eyes. That needs two people, too.",
             footer = {"", "Example: holdfast approval off --reason 'one administrator is left'"})
-    static final class Off extends Asking {
+    static final class Off extends RequestCommand {
         @Override
-        int run(ClusterClient cluster, Output output) {
+        int run(ClusterClient cluster, CommandOutput output) {
             return written(
                     cluster,
                     output,
@@ -235,9 +235,9 @@ final class ApprovalCommand {
             name = "join",
             description = "Ask to be among those who count. Two of them have to approve it.",
             footer = {"", "Example: holdfast approval join --reason 'new in the team'"})
-    static final class Join extends Asking {
+    static final class Join extends RequestCommand {
         @Override
-        int run(ClusterClient cluster, Output output) {
+        int run(ClusterClient cluster, CommandOutput output) {
             return written(cluster, output, api -> api.joinFourEyes(new ApprovalApi.Join(reason)));
         }
     }

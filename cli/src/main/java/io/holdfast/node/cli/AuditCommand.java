@@ -84,21 +84,22 @@ final class AuditCommand {
         private int limit = 50;
 
         @Override
-        int run(ClusterClient cluster, Output output) {
+        int run(ClusterClient cluster, CommandOutput output) {
             if (limit < 1 || limit > MOST) {
-                throw new Problem(
+                throw new CliException(
                         ExitCode.USAGE,
                         "--limit " + limit + " is not 1 to " + MOST + ".",
                         "For all entries: holdfast audit export");
             }
             AuditPage page = cluster.read(api -> gather(api, output));
-            Text.Table table = new Text.Table("NUMBER", "TIME", "WHO", "FROM", "RESULT", "WHAT");
+            CliFormat.Table table =
+                    new CliFormat.Table("NUMBER", "TIME", "WHO", "FROM", "RESULT", "WHAT");
             List<AuditView> all =
                     Stream.concat(page.noted().stream(), page.entries().stream()).toList();
             for (AuditView e : all) {
                 table.row(
                         e.number() == 0 ? "-" : Long.toString(e.number()),
-                        Text.time(e.time()),
+                        CliFormat.time(e.time()),
                         e.who(),
                         e.where(),
                         e.result(),
@@ -108,7 +109,7 @@ final class AuditCommand {
             output.result(
                     page,
                     all.isEmpty()
-                            ? "No entry fits; the log has " + Text.count(page.size()) + "."
+                            ? "No entry fits; the log has " + CliFormat.count(page.size()) + "."
                             : table.toString());
             if (!page.noted().isEmpty()) {
                 output.note(
@@ -123,22 +124,25 @@ final class AuditCommand {
             return page.problems().isEmpty() ? ExitCode.DONE : ExitCode.INCOMPLETE;
         }
 
-        private AuditPage gather(AuditApi api, Output output) {
+        private AuditPage gather(AuditApi api, CommandOutput output) {
             Long from =
                     since == null
                             ? null
                             : ChronoUnit.MICROS.between(
                                     Instant.EPOCH,
-                                    PointInTime.parseStart(
+                                    TimeOptions.parseStart(
                                             since, Instant.now(), ZoneId.systemDefault()));
             AuditPage first = api.audit(new AuditFilter(who, text, result, from, before, limit));
             List<AuditView> entries = new ArrayList<>(first.entries());
             Set<String> problems = new LinkedHashSet<>(first.problems());
             Long next = first.next();
-            try (Output.Progress progress = output.progress()) {
+            try (CommandOutput.Progress progress = output.progress()) {
                 while (next != null && entries.size() < limit) {
                     progress.show(
-                            entries.size() + " found, " + Text.count(next - 1) + " entries to go");
+                            entries.size()
+                                    + " found, "
+                                    + CliFormat.count(next - 1)
+                                    + " entries to go");
                     AuditPage more =
                             api.audit(
                                     new AuditFilter(
@@ -190,9 +194,9 @@ final class AuditCommand {
         record Verdict(boolean whole, String head, List<AuditProof> nodes, List<String> problems) {}
 
         @Override
-        int run(ClusterClient cluster, Output output) throws IOException {
+        int run(ClusterClient cluster, CommandOutput output) throws IOException {
             if (head != null && !head.matches("[1-9][0-9]{0,15}:[0-9a-f]{64}")) {
-                throw new Problem(
+                throw new CliException(
                         ExitCode.USAGE,
                         "'" + head + "' is no head.",
                         "Expected NUMBER:HASH, as holdfast audit verify prints it.");
@@ -200,9 +204,9 @@ final class AuditCommand {
             return file == null ? copies(cluster, output) : export(file, cluster, output);
         }
 
-        private int copies(ClusterClient cluster, Output output) {
+        private int copies(ClusterClient cluster, CommandOutput output) {
             List<AuditProof> proofs;
-            try (Output.Progress progress = output.progress()) {
+            try (CommandOutput.Progress progress = output.progress()) {
                 progress.show("Each node reads all of its copy ...");
                 proofs = cluster.read(AuditApi::verifyAudit);
             }
@@ -213,11 +217,11 @@ final class AuditCommand {
                                     proofs.stream().flatMap(p -> p.problems().stream()))
                             .distinct()
                             .toList();
-            Text.Table table = new Text.Table("NODE", "ENTRIES", "COPY");
+            CliFormat.Table table = new CliFormat.Table("NODE", "ENTRIES", "COPY");
             proofs.forEach(p ->
                     table.row(
                             p.node(),
-                            p.answered() ? Text.count(p.size()) : "",
+                            p.answered() ? CliFormat.count(p.size()) : "",
                             !p.answered()
                                     ? "unknown"
                                     : p.problems().isEmpty() ? "whole" : "NOT WHOLE"));
@@ -241,16 +245,17 @@ final class AuditCommand {
                     : problems.isEmpty() ? ExitCode.DONE : ExitCode.INCOMPLETE;
         }
 
-        private int export(Path path, ClusterClient cluster, Output output) throws IOException {
+        private int export(Path path, ClusterClient cluster, CommandOutput output)
+                throws IOException {
             AuditExport found;
             try (Reader in =
                             new BufferedReader(
                                     new InputStreamReader(
                                             Files.newInputStream(path), StandardCharsets.UTF_8));
-                    Output.Progress progress = output.progress()) {
+                    CommandOutput.Progress progress = output.progress()) {
                 found =
                         AuditExport.read(
-                                in, number -> progress.show("Entry " + Text.count(number)));
+                                in, number -> progress.show("Entry " + CliFormat.count(number)));
             }
             Optional<String> flaw =
                     found.flaw()
@@ -324,9 +329,9 @@ final class AuditCommand {
         private @Nullable Long to;
 
         @Override
-        int run(ClusterClient cluster, Output output) {
+        int run(ClusterClient cluster, CommandOutput output) {
             if (from < 1) {
-                throw new Problem(
+                throw new CliException(
                         ExitCode.USAGE, "There is no entry " + from + ".", "Entries count from 1.");
             }
             // All from one node, or it might be of two chains.
@@ -337,12 +342,16 @@ final class AuditCommand {
             List<String> part = List.of();
             String line = "";
             out.print(output.isJson() ? "[\n" : "");
-            try (Output.Progress progress = output.progress()) {
+            try (CommandOutput.Progress progress = output.progress()) {
                 for (long number = from; number <= last; number++) {
                     int place = (int) ((number - 1) % AuditEntry.PART);
                     if (place == 0 || number == from) {
                         requireWritten(out);
-                        progress.show("Entry " + Text.count(number) + " of " + Text.count(last));
+                        progress.show(
+                                "Entry "
+                                        + CliFormat.count(number)
+                                        + " of "
+                                        + CliFormat.count(last));
                         part = node.getKey().auditPart(AuditEntry.partOf(number));
                     }
                     line = part.get(place);
@@ -375,7 +384,7 @@ final class AuditCommand {
 
         private static void requireWritten(PrintWriter out) {
             if (out.checkError()) {
-                throw new Problem(
+                throw new CliException(
                         ExitCode.FAILED,
                         "The export is not complete: it could not be written.",
                         "Make room, or take less with --from and --to.");

@@ -49,7 +49,7 @@ final class AutoFailoverCommand extends ApiCommand {
     }
 
     @Override
-    int run(ClusterClient cluster, Output output) {
+    int run(ClusterClient cluster, CommandOutput output) {
         Saved<StatusView> saved =
                 cluster.write(api ->
                         api.autoFailover(

@@ -54,11 +54,11 @@ final class BackupCommand extends ApiCommand {
     private @Nullable String level;
 
     @Override
-    int run(ClusterClient cluster, Output output) {
+    int run(ClusterClient cluster, CommandOutput output) {
         GreenAt wanted = level == null ? null : GreenAt.ofWord(level);
-        UUID id = Jobs.newId();
+        UUID id = JobCommandSupport.newId();
         JobView job =
-                Jobs.start(
+                JobCommandSupport.start(
                         cluster,
                         id,
                         api ->
@@ -69,9 +69,11 @@ final class BackupCommand extends ApiCommand {
                                                 full ? "full" : "incremental",
                                                 id)));
         if (waits) {
-            job = Jobs.awaitGreen(cluster, Jobs.await(cluster, job, output), wanted, output);
+            job =
+                    JobCommandSupport.awaitGreen(
+                            cluster, JobCommandSupport.await(cluster, job, output), wanted, output);
         }
-        output.result(job, Jobs.show(job));
-        return waits ? Jobs.exitCode(job, wanted) : Jobs.exitCode(job);
+        output.result(job, JobCommandSupport.show(job));
+        return waits ? JobCommandSupport.exitCode(job, wanted) : JobCommandSupport.exitCode(job);
     }
 }

@@ -3,8 +3,8 @@ package io.holdfast.node.cli;
 import io.holdfast.node.api.ResourceView;
 import io.holdfast.node.api.Saved;
 import io.holdfast.node.init.Invitation;
-import io.holdfast.node.resourcefile.Field;
-import io.holdfast.node.resourcefile.Kind;
+import io.holdfast.node.resourcefile.ResourceField;
+import io.holdfast.node.resourcefile.ResourceKind;
 import io.holdfast.standard.ClientResource;
 import io.holdfast.standard.Resource;
 import io.holdfast.standard.Site;
@@ -42,10 +42,10 @@ final class BootstrapCommand {
                 .ifPresent(build ->
                         FieldOptions.add(
                                 build.getCommandSpec(),
-                                Kind.CLIENT,
+                                ResourceKind.CLIENT,
                                 true,
-                                Kind.CLIENT.fields().stream()
-                                        .map(Field::key)
+                                ResourceKind.CLIENT.fields().stream()
+                                        .map(ResourceField::key)
                                         .collect(Collectors.toSet())));
     }
 
@@ -84,14 +84,14 @@ final class BootstrapCommand {
                 description = "First line: the passphrase, where it is needed. Default: ask.")
         private @Nullable Path passphraseFile;
 
-        @Mixin private Validity validity = new Validity();
+        @Mixin private InviteExpiryOption validity = new InviteExpiryOption();
 
         private record Built(String file, String invitation, long bytes, String until) {}
 
         @Override
-        int run(ClusterClient cluster, Output output) throws IOException {
+        int run(ClusterClient cluster, CommandOutput output) throws IOException {
             Path archive = archive();
-            boolean isNew = !FieldOptions.given(spec, Kind.CLIENT).isEmpty();
+            boolean isNew = !FieldOptions.given(spec, ResourceKind.CLIENT).isEmpty();
             ClientCommand.Keyed client =
                     isNew
                             ? ClientCommand.Add.fresh(cluster, spec, name, false, passphraseFile)
@@ -102,13 +102,13 @@ final class BootstrapCommand {
                 for (Path file : files) {
                     unfinished.add(create(file)); // before the record is changed
                 }
-                Saved<Inviting.Agents> invited =
-                        new Inviting(cluster, validity)
+                Saved<InvitationIssuer.Agents> invited =
+                        new InvitationIssuer(cluster, validity)
                                 .agents(client.view(), client.keys(), List.of(Site.LOCAL, Site.DR));
                 List<Built> built = new ArrayList<>();
                 StringBuilder text =
                         new StringBuilder(isNew ? "Client " + name + " is added.\n" : "");
-                for (JoinLine line : invited.result().join()) {
+                for (JoinCommandLine line : invited.result().join()) {
                     Path file = files.get(built.size());
                     line.writeBootstrap(archive, file);
                     unfinished.remove(file);
@@ -122,7 +122,7 @@ final class BootstrapCommand {
                             "Wrote %s (%s). Run it on %s. It is a secret, and works once, until %s.\n"
                                     .formatted(
                                             file,
-                                            Text.bytes(Files.size(file)),
+                                            CliFormat.bytes(Files.size(file)),
                                             line.where(),
                                             line.until()));
                 }
@@ -140,14 +140,14 @@ final class BootstrapCommand {
                     Optional.ofNullable(agent)
                             .or(Invitation::agentArchive)
                             .orElseThrow(() ->
-                                    new Problem(
+                                    new CliException(
                                             ExitCode.USAGE,
                                             "This installation has no packed agent; nothing was done.",
                                             "In a checkout, run ops/package, and give: --agent target/package/holdfast-agent-linux-x64.tar.gz"));
             try (InputStream _ = new GZIPInputStream(Files.newInputStream(archive))) {
                 return archive;
             } catch (ZipException | EOFException e) {
-                throw new Problem(
+                throw new CliException(
                         ExitCode.USAGE,
                         archive + " is no packed agent; nothing was done.",
                         "Name a file holdfast-agent-linux-x64.tar.gz.");
@@ -161,7 +161,7 @@ final class BootstrapCommand {
                             .filter(client -> client.name().equals(name))
                             .findFirst()
                             .orElseThrow(() ->
-                                    new Problem(
+                                    new CliException(
                                             ExitCode.FAILED,
                                             "There is no client " + name + ".",
                                             "To add it, say what is backed up: --source /srv"));
@@ -169,7 +169,7 @@ final class BootstrapCommand {
 
             return new ClientCommand.Keyed(
                     view,
-                    Enrolment.byPassphrase(
+                    AgentEnroller.byPassphrase(
                             cluster,
                             client,
                             passphraseFile,
@@ -193,7 +193,7 @@ final class BootstrapCommand {
                     PosixFilePermissions.asFileAttribute(
                             PosixFilePermissions.fromString("rwx------")));
         } catch (FileAlreadyExistsException e) {
-            throw new Problem(
+            throw new CliException(
                     ExitCode.FAILED,
                     file + " is there already; nothing was done.",
                     "Delete it, or name another with --out.");

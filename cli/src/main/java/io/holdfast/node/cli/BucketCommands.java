@@ -1,14 +1,14 @@
 package io.holdfast.node.cli;
 
 import io.holdfast.chunk.StoreException;
+import io.holdfast.chunk.bucket.AccessKeySource;
 import io.holdfast.chunk.bucket.Bucket;
 import io.holdfast.chunk.bucket.BucketSettings;
-import io.holdfast.chunk.bucket.KeySource;
-import io.holdfast.chunk.folder.BucketFetch;
-import io.holdfast.chunk.folder.BucketStore;
+import io.holdfast.chunk.folder.BucketAttachment;
+import io.holdfast.chunk.folder.BucketRecovery;
 import io.holdfast.common.config.ConfigException;
 import io.holdfast.node.config.NodeConfig;
-import io.holdfast.node.config.OwnStore;
+import io.holdfast.node.config.NodeStoreBinding;
 import io.holdfast.standard.BucketLocation;
 import io.holdfast.standard.Letters;
 import java.io.IOException;
@@ -126,20 +126,22 @@ final class BucketCommands {
             return file.toAbsolutePath().normalize();
         }
 
-        abstract int run(Output output) throws IOException, ConfigException, InterruptedException;
+        abstract int run(CommandOutput output)
+                throws IOException, ConfigException, InterruptedException;
 
         @Override
         public Integer call() throws IOException, ConfigException, InterruptedException {
             try {
                 return run(
-                        new Output(spec.commandLine().getOut(), spec.commandLine().getErr(), json));
+                        new CommandOutput(
+                                spec.commandLine().getOut(), spec.commandLine().getErr(), json));
             } catch (StoreException.ReadOnly e) {
-                throw new Problem(
+                throw new CliException(
                         ExitCode.REFUSED, String.valueOf(e.getMessage()), "Nothing was changed.");
             } catch (FileSystemException e) {
                 throw e; // the command has words for these
             } catch (IOException e) {
-                throw new Problem(
+                throw new CliException(
                         ExitCode.FAILED, e.getMessage() + ".", "Mend that, and run this again.");
             }
         }
@@ -169,21 +171,21 @@ final class BucketCommands {
         private Path file = Path.of("");
 
         @Override
-        int run(Output output) throws IOException, ConfigException {
+        int run(CommandOutput output) throws IOException, ConfigException {
             NodeConfig config = NodeConfig.load(file);
             if (!config.is(NodeConfig.STORAGE)) {
-                throw new Problem(
+                throw new CliException(
                         ExitCode.USAGE,
                         "Node " + config.node() + " has no storage.",
                         "Name the node.yml of a node with the role storage.");
             }
-            OwnStore own = new OwnStore(config);
+            NodeStoreBinding own = new NodeStoreBinding(config);
             own.requirePresent();
             Optional<BucketSettings> before = before(own.folder());
             BucketSettings settings = settings(before);
-            KeySource key = checkKey(settings, output);
-            Bucket.Abilities server =
-                    BucketStore.attach(own.folder(), settings, Bucket.Opener.INSTALLED);
+            AccessKeySource key = checkKey(settings, output);
+            Bucket.Capabilities server =
+                    BucketAttachment.attach(own.folder(), settings, Bucket.Opener.INSTALLED);
             boolean changed = !before.equals(Optional.of(settings));
             output.result(
                     Map.of(
@@ -219,16 +221,18 @@ final class BucketCommands {
             return ExitCode.DONE;
         }
 
-        private KeySource checkKey(BucketSettings settings, Output output) throws IOException {
+        private AccessKeySource checkKey(BucketSettings settings, CommandOutput output)
+                throws IOException {
             if (settings.credentials().isPresent()) {
-                KeyFileRights.check(settings.credentials().get(), file).ifPresent(output::note);
-                return KeySource.FILE;
+                KeyFileAccessCheck.check(settings.credentials().get(), file)
+                        .ifPresent(output::note);
+                return AccessKeySource.FILE;
             }
             try (Bucket bucket = Bucket.Opener.INSTALLED.open(settings)) {
-                KeySource source = bucket.keySource();
+                AccessKeySource source = bucket.keySource();
                 // Unlike user.name, this works for a container's user who has no name.
                 String caller = Files.getOwner(Path.of("/proc/self")).getName();
-                KeyFileRights.check(source, caller, Files.getOwner(file).getName())
+                KeyFileAccessCheck.check(source, caller, Files.getOwner(file).getName())
                         .ifPresent(output::note);
                 return source;
             }
@@ -237,7 +241,7 @@ final class BucketCommands {
         /** This command is how damaged settings are written anew. */
         private static Optional<BucketSettings> before(Path store) throws IOException {
             try {
-                return BucketStore.settings(store);
+                return BucketAttachment.settings(store);
             } catch (StoreException.Corrupt e) {
                 return Optional.empty();
             }
@@ -276,14 +280,14 @@ final class BucketCommands {
         private @Nullable String asOf;
 
         @Override
-        int run(Output output) throws IOException, InterruptedException {
+        int run(CommandOutput output) throws IOException, InterruptedException {
             BucketSettings settings = settings(Optional.empty());
             Instant until =
                     asOf == null
                             ? Instant.MAX
-                            : PointInTime.parse(asOf, Instant.now(), ZoneId.systemDefault());
-            BucketFetch.Result found =
-                    BucketFetch.into(folder, settings, until, Bucket.Opener.INSTALLED);
+                            : TimeOptions.parse(asOf, Instant.now(), ZoneId.systemDefault());
+            BucketRecovery.Result found =
+                    BucketRecovery.into(folder, settings, until, Bucket.Opener.INSTALLED);
             List<String> problems = found.problems();
             problems.forEach(output::note);
             output.result(
@@ -298,8 +302,8 @@ final class BucketCommands {
                             .formatted(
                                     folder,
                                     settings.location(),
-                                    Text.bytes(found.bytes()),
-                                    Text.count(found.packs()),
+                                    CliFormat.bytes(found.bytes()),
+                                    CliFormat.count(found.packs()),
                                     found.newest()
                                             .map(at -> ", the last of " + time(at))
                                             .orElse(""),

@@ -26,7 +26,7 @@ final class CatalogCommand {
     private CatalogCommand() {}
 
     /** Where a catalog is served: the option {@code --node}, and the way to DR that the catalog needs. */
-    static final class Place {
+    static final class NodeOption {
         private static final Duration OPENS = Duration.ofSeconds(60);
 
         @Option(
@@ -43,7 +43,7 @@ final class CatalogCommand {
             }
             StatusView.Member member = NodeCommand.named(cluster.read(api -> api.status()), node);
             if (given.containsKey("address") || !member.site().equals(Site.LOCAL.word())) {
-                throw new Problem(
+                throw new CliException(
                         ExitCode.USAGE,
                         given.containsKey("address")
                                 ? "Both --node and --address say where it is served."
@@ -74,17 +74,17 @@ final class CatalogCommand {
                     .map(dr ->
                             ResourceView.of(
                                     new ReplicationResource(catalog.address(), dr.address())
-                                            .toResource(Jobs.newId()),
+                                            .toResource(JobCommandSupport.newId()),
                                     0));
         }
 
         /** Waits until the node that was named serves the catalog. @return false when it has not begun to in time */
-        boolean isServed(String catalog, ClusterClient cluster, Output output) {
+        boolean isServed(String catalog, ClusterClient cluster, CommandOutput output) {
             if (node == null) {
                 return true;
             }
             long began = System.nanoTime();
-            try (Output.Progress progress = output.progress()) {
+            try (CommandOutput.Progress progress = output.progress()) {
                 while (cluster.poll(api -> api.status()).catalogs().stream()
                         .noneMatch(c ->
                                 c.name().equals(catalog)
@@ -130,7 +130,7 @@ final class CatalogCommand {
                 @Nullable Long pieces) {}
 
         @Override
-        int run(ClusterClient cluster, Output output) {
+        int run(ClusterClient cluster, CommandOutput output) {
             StatusView status = cluster.read(api -> api.status());
             Map<String, Long> clients =
                     cluster.read(api -> api.resources(Resource.Type.CLIENT.word())).stream()
@@ -143,8 +143,9 @@ final class CatalogCommand {
                                                                     ClusterPlan.catalogName(
                                                                             Site.LOCAL)),
                                             Collectors.counting()));
-            Text.Table table =
-                    new Text.Table("CATALOG", "NODE", "ADDRESS", ">CLIENTS", ">PIECES", "STATE");
+            CliFormat.Table table =
+                    new CliFormat.Table(
+                            "CATALOG", "NODE", "ADDRESS", ">CLIENTS", ">PIECES", "STATE");
             List<Listed> all = new ArrayList<>();
             for (ResourceView view :
                     cluster.read(api -> api.resources(Resource.Type.CATALOG.word()))) {
@@ -160,8 +161,8 @@ final class CatalogCommand {
                         view.name(),
                         Objects.requireNonNullElse(listed.node(), "-"),
                         catalog.address().toString(),
-                        catalog.combined() ? "all" : Text.count(listed.clients()),
-                        listed.pieces() == null ? "-" : Text.count(listed.pieces()),
+                        catalog.combined() ? "all" : CliFormat.count(listed.clients()),
+                        listed.pieces() == null ? "-" : CliFormat.count(listed.pieces()),
                         listed.pieces() == null ? "NO ANSWER" : "answers");
             }
             output.result(all, table.isEmpty() ? "None yet." : table.toString());

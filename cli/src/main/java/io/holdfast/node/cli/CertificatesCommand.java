@@ -37,7 +37,7 @@ import picocli.CommandLine.Spec;
         footer = {"", "Example: holdfast certificates"})
 final class CertificatesCommand extends ApiCommand {
     @Override
-    int run(ClusterClient cluster, Output output) {
+    int run(ClusterClient cluster, CommandOutput output) {
         List<CertificateView> all = cluster.read(api -> api.certificates());
         output.result(all, show(all));
         return ExitCode.DONE;
@@ -48,7 +48,7 @@ final class CertificatesCommand extends ApiCommand {
     }
 
     static String show(List<CertificateView> all) {
-        Text.Table table = new Text.Table("CERTIFICATE", "OF", "SEEN BY", "UNTIL", "");
+        CliFormat.Table table = new CliFormat.Table("CERTIFICATE", "OF", "SEEN BY", "UNTIL", "");
         all.stream()
                 .sorted(
                         Comparator.comparing((CertificateView c) -> !c.endsSoon())
@@ -59,7 +59,7 @@ final class CertificatesCommand extends ApiCommand {
                                 c.identity(),
                                 c.name(),
                                 c.holder(),
-                                Text.time(c.until()),
+                                CliFormat.time(c.until()),
                                 remark(c)));
         return table.toString();
     }
@@ -75,7 +75,7 @@ final class CertificatesCommand extends ApiCommand {
     static final class Renew implements Callable<Integer> {
         @Mixin private CommonOptions options = new CommonOptions();
 
-        @Mixin private Members members = new Members();
+        @Mixin private MemberIssuerOptions members = new MemberIssuerOptions();
 
         @Option(
                 names = "--days",
@@ -89,8 +89,8 @@ final class CertificatesCommand extends ApiCommand {
         /** The own one first, without any node: it may have ended. */
         @Override
         public Integer call() throws Exception {
-            Output output =
-                    new Output(
+            CommandOutput output =
+                    new CommandOutput(
                             spec.commandLine().getOut(),
                             spec.commandLine().getErr(),
                             options.json());
@@ -98,7 +98,7 @@ final class CertificatesCommand extends ApiCommand {
             CertificateAuthority issuer = members.open(context.clusterDir());
             Duration life = Duration.ofDays(days);
             TlsMaterial own = TlsMaterial.load(context.identity());
-            if (Hosted.isCurrent()) {
+            if (CommandSandbox.isCurrent()) {
                 output.note("Your own certificate belongs to your account, and stays as it is.");
             } else {
                 own.renew(issuer.renew(own.chain().get(0), life));
@@ -110,7 +110,7 @@ final class CertificatesCommand extends ApiCommand {
 
         private static int renew(
                 ClusterClient cluster,
-                Output output,
+                CommandOutput output,
                 CertificateAuthority issuer,
                 Duration life,
                 TlsMaterial own)
@@ -125,7 +125,7 @@ final class CertificatesCommand extends ApiCommand {
                                         issuer.renewForNode(
                                                 Pem.certificates(certificate.chain()), life)));
                     } catch (CertificateException e) {
-                        throw new Problem(
+                        throw new CliException(
                                 ExitCode.REFUSED,
                                 "No node was renewed. One that calls itself "
                                         + certificate.holder()
@@ -140,13 +140,13 @@ final class CertificatesCommand extends ApiCommand {
                     new ArrayList<>(
                             cluster.write(api ->
                                     api.renewCertificates(new CertificateApi.Renewals(chains))));
-            if (!Hosted.isCurrent()) {
+            if (!CommandSandbox.isCurrent()) {
                 renewed.add(own.identity().subject());
                 record(cluster, own);
                 new MethodRepository(cluster).renew();
             }
             if (!cluster.read(api -> api.resources(Resource.Type.ACCOUNT.word())).isEmpty()) {
-                renewed.addAll(new Accounts(cluster).renew(issuer, life));
+                renewed.addAll(new AccountSupport(cluster).renew(issuer, life));
             }
             List<String> missing =
                     before.stream()

@@ -6,11 +6,11 @@ import io.holdfast.node.api.ClientView;
 import io.holdfast.node.api.Moment;
 import io.holdfast.node.api.ResourceView;
 import io.holdfast.node.api.Saved;
+import io.holdfast.node.init.AgentPublicKey;
 import io.holdfast.node.init.ClusterInit;
-import io.holdfast.node.init.RecordedKey;
-import io.holdfast.node.resourcefile.Kind;
-import io.holdfast.node.resourcefile.RecordFile;
-import io.holdfast.node.resourcefile.RecordPlan;
+import io.holdfast.node.resourcefile.ApplyPlan;
+import io.holdfast.node.resourcefile.ResourceKind;
+import io.holdfast.node.resourcefile.ResourceYamlFile;
 import io.holdfast.standard.ClientResource;
 import io.holdfast.standard.Endpoint;
 import io.holdfast.standard.Resource;
@@ -126,7 +126,7 @@ final class ClientCommand {
         @SuppressWarnings("UnusedVariable") // it is read as --source
         private @Nullable String method;
 
-        @Mixin private Validity validity = new Validity();
+        @Mixin private InviteExpiryOption validity = new InviteExpiryOption();
 
         /** Reads {@code --method settings} as the source that it stands for. */
         static final class Device implements IParameterPreprocessor {
@@ -156,20 +156,21 @@ final class ClientCommand {
                         "Add all clients of a CSV file, in the place of NAME. Its first line names the columns: name, and options without their dashes. An option that is given fills the empty cells.")
         private @Nullable Path from;
 
-        private int addAll(Path file, ClusterClient cluster, Output output) throws Exception {
+        private int addAll(Path file, ClusterClient cluster, CommandOutput output)
+                throws Exception {
             if (!name.isEmpty()) {
-                throw new Problem(
+                throw new CliException(
                         ExitCode.USAGE, "Both NAME and --from say whom to add.", "Leave one out.");
             }
             if (isPrivate) {
-                throw new Problem(
+                throw new CliException(
                         ExitCode.USAGE,
                         "--private is for one client, and --from adds many.",
                         "Add them, then: holdfast client set NAME --private");
             }
             var wishes =
-                    new ClientImport.Wishes(
-                            FieldOptions.given(spec, Kind.CLIENT),
+                    new ClientImport.Options(
+                            FieldOptions.given(spec, ResourceKind.CLIENT),
                             invite,
                             validity,
                             clusterDir,
@@ -179,21 +180,23 @@ final class ClientCommand {
 
         /** Those of a client, but for those that have a default. */
         static void addFields(CommandSpec command) {
-            FieldOptions.add(command, Kind.CLIENT, true, Set.of("address", "owner", "group"));
+            FieldOptions.add(
+                    command, ResourceKind.CLIENT, true, Set.of("address", "owner", "group"));
         }
 
         private static ClientResource client(
                 ClusterClient cluster, CommandSpec spec, String name, boolean isPrivate) {
             Map<String, String> given =
-                    completed(FieldOptions.given(spec, Kind.CLIENT), name, cluster);
+                    completed(FieldOptions.given(spec, ResourceKind.CLIENT), name, cluster);
             if (isPrivate) {
-                DedupDomains.namePrivateKey(given, name);
+                DedupDomainAssigner.namePrivateKey(given, name);
             }
             return ClientResource.of(
-                    RecordPlan.change(
-                                    new RecordFile.Entry(Kind.CLIENT, name, given, "", 1),
+                    ApplyPlan.change(
+                                    new ResourceYamlFile.Entry(
+                                            ResourceKind.CLIENT, name, given, "", 1),
                                     Optional.empty(),
-                                    Jobs::newId)
+                                    JobCommandSupport::newId)
                             .orElseThrow()
                             .resource()
                             .toResource());
@@ -208,7 +211,7 @@ final class ClientCommand {
                 @Nullable Path passphraseFile)
                 throws IOException {
             if (!name.matches("[A-Za-z0-9][A-Za-z0-9._-]{0,62}")) {
-                throw new Problem(
+                throw new CliException(
                         ExitCode.USAGE,
                         "'"
                                 + name
@@ -221,7 +224,7 @@ final class ClientCommand {
             List<ResourceView> others =
                     cluster.read(api -> api.resources(Resource.Type.CLIENT.word()));
             if (others.stream().anyMatch(r -> r.name().equals(name))) {
-                throw new Problem(
+                throw new CliException(
                         ExitCode.FAILED,
                         "There is a client " + name + " already.",
                         "Choose another name. For a new line to paste: holdfast client enrol "
@@ -234,7 +237,7 @@ final class ClientCommand {
                             .sorted()
                             .toList();
             if (!groups.contains(group)) {
-                throw new Problem(
+                throw new CliException(
                         ExitCode.FAILED,
                         "There is no group " + group + "; client " + name + " was not added.",
                         groups.isEmpty()
@@ -242,7 +245,7 @@ final class ClientCommand {
                                         + " its nodes were started; try again in a moment."
                                 : "Groups: " + String.join(", ", groups) + ".");
             }
-            DedupDomains domains = new DedupDomains(cluster, passphraseFile);
+            DedupDomainAssigner domains = new DedupDomainAssigner(cluster, passphraseFile);
             if (isPrivate) {
                 domains.makePrivateKey(name);
             }
@@ -251,11 +254,11 @@ final class ClientCommand {
             Resource resource = client.toResource(id);
             return new Keyed(
                     ResourceView.of(resource, 0),
-                    Enrolment.firstKeys(cluster, resource, key, passphraseFile));
+                    AgentEnroller.firstKeys(cluster, resource, key, passphraseFile));
         }
 
         @Override
-        int run(ClusterClient cluster, Output output) throws Exception {
+        int run(ClusterClient cluster, CommandOutput output) throws Exception {
             if (from != null) {
                 return addAll(from, cluster, output);
             }
@@ -266,12 +269,12 @@ final class ClientCommand {
             ClientResource client = ClientResource.of(added.toResource());
             if (invite
                     || Endpoint.parse(
-                                    FieldOptions.given(spec, Kind.CLIENT)
+                                    FieldOptions.given(spec, ResourceKind.CLIENT)
                                             .getOrDefault("address", name))
                             .port()
                             .isEmpty()) {
-                Saved<Inviting.Agents> invited =
-                        new Inviting(cluster, validity).agents(added, keys, BOTH);
+                Saved<InvitationIssuer.Agents> invited =
+                        new InvitationIssuer(cluster, validity).agents(added, keys, BOTH);
                 boolean lacksStandIn =
                         client.drAddress().isEmpty()
                                 && !client.isDevice()
@@ -290,13 +293,13 @@ final class ClientCommand {
                                         : ""));
                 return ExitCode.DONE;
             }
-            Enrolment.Enrolled enrolled = Enrolment.enrol(cluster, clusterDir, added, keys);
+            AgentEnroller.Enrolled enrolled = AgentEnroller.enrol(cluster, clusterDir, added, keys);
             Map<String, Object> result = new LinkedHashMap<>();
             result.put("client", enrolled.stored().result());
             result.put("agents", enrolled.folders().stream().map(Path::toString).toList());
             StringBuilder text = new StringBuilder();
             text.append("Client ").append(name).append(" is ").append(id).append(". ");
-            text.append(Enrolment.start(enrolled.folders())).append(hint(client));
+            text.append(AgentEnroller.start(enrolled.folders())).append(hint(client));
             if (client.drAddress().isEmpty() && !client.isDevice()) {
                 text.append("It has no DR address: in DR mode it is SUSPENDED.\n");
             }
@@ -320,7 +323,7 @@ final class ClientCommand {
         Set<Endpoint> taken = new LinkedHashSet<>(addresses(other));
         taken.retainAll(addresses(added));
         if (!other.retired() && !taken.isEmpty()) {
-            throw new Problem(
+            throw new CliException(
                     ExitCode.FAILED,
                     "Address "
                             + taken.iterator().next()
@@ -346,14 +349,14 @@ final class ClientCommand {
 
     /** Whether a client was revoked, and none of its agents has joined since. */
     static boolean isRevoked(ClusterClient cluster, Resource client) {
-        return Revoking.known(cluster)
+        return RevokeSupport.known(cluster)
                 .until(PeerIdentity.AGENT + "/" + client.id())
-                .filter(until -> RecordedKey.areEnded(client, until))
+                .filter(until -> AgentPublicKey.areEnded(client, until))
                 .isPresent();
     }
 
-    private static Problem missing(Resource.Type type, String name) {
-        return new Problem(
+    private static CliException missing(Resource.Type type, String name) {
+        return new CliException(
                 ExitCode.FAILED,
                 "There is no " + type.word() + " " + name + ".",
                 "See: holdfast client list.");
@@ -404,7 +407,7 @@ final class ClientCommand {
                 description = "Write the folders of all its agents here, in the place of lines.")
         private boolean folder;
 
-        @Mixin private Validity validity = new Validity();
+        @Mixin private InviteExpiryOption validity = new InviteExpiryOption();
 
         /** The one site that is meant, if not all are. */
         private Optional<Site> only(ClusterClient cluster, Resource client) {
@@ -413,19 +416,19 @@ final class ClientCommand {
             }
             Site one = site == null ? Site.DR : Site.ofWord(site);
             if (folder || one == Site.WITNESS || (one == Site.LOCAL && drAddress != null)) {
-                throw new Problem(
+                throw new CliException(
                         ExitCode.USAGE,
                         "These options do not go together.",
                         "Give one of --site local, --site dr, --dr-address and --folder.");
             }
             if (one == Site.DR && ClientResource.of(client).drAddress().isEmpty()) {
-                throw new Problem(
+                throw new CliException(
                         ExitCode.USAGE,
                         "Client " + client.name() + " has no address at DR.",
                         "Give it one with --dr-address.");
             }
             if (isRevoked(cluster, client)) {
-                throw new Problem(
+                throw new CliException(
                         ExitCode.REFUSED,
                         "Client " + client.name() + " was revoked: a thief may know its secret.",
                         "Give all its agents a new one: holdfast client enrol " + client.name());
@@ -434,19 +437,19 @@ final class ClientCommand {
         }
 
         @Override
-        int run(ClusterClient cluster, Output output) throws Exception {
+        int run(ClusterClient cluster, CommandOutput output) throws Exception {
             ResourceView read = named(cluster, Resource.Type.CLIENT, name);
             if (drAddress != null) {
-                read = read.with("drAddress", Kind.withAgentPort(drAddress));
+                read = read.with("drAddress", ResourceKind.withAgentPort(drAddress));
             }
             Resource client = read.toResource();
 
             Optional<Site> only = only(cluster, client);
             ClientKeys keys =
-                    Enrolment.byPassphrase(cluster, client, passphraseFile, only.isEmpty());
+                    AgentEnroller.byPassphrase(cluster, client, passphraseFile, only.isEmpty());
             if (!folder) {
-                Saved<Inviting.Agents> invited =
-                        new Inviting(cluster, validity)
+                Saved<InvitationIssuer.Agents> invited =
+                        new InvitationIssuer(cluster, validity)
                                 .agents(read, keys, only.map(List::of).orElse(BOTH));
                 output.saved(
                         invited,
@@ -456,14 +459,14 @@ final class ClientCommand {
                                         : ""));
                 return ExitCode.DONE;
             }
-            Enrolment.Enrolled enrolled = Enrolment.enrol(cluster, clusterDir, read, keys);
+            AgentEnroller.Enrolled enrolled = AgentEnroller.enrol(cluster, clusterDir, read, keys);
             output.saved(
                     enrolled.stored()
                             .with(enrolled.folders().stream().map(Path::toString).toList()),
                     "Client "
                             + client.name()
                             + " is enrolled anew. "
-                            + Enrolment.start(enrolled.folders()));
+                            + AgentEnroller.start(enrolled.folders()));
             return ExitCode.DONE;
         }
     }
@@ -479,12 +482,12 @@ final class ClientCommand {
         @Parameters(index = "0", paramLabel = "CLIENT", description = "Its name or id.")
         private String name = "";
 
-        @Mixin private Confirmation confirmation = new Confirmation();
+        @Mixin private ConfirmationOptions confirmation = new ConfirmationOptions();
 
         @Override
-        int run(ClusterClient cluster, Output output) {
+        int run(ClusterClient cluster, CommandOutput output) {
             ResourceView client = named(cluster, Resource.Type.CLIENT, name);
-            return Revoking.revoke(
+            return RevokeSupport.revoke(
                     cluster,
                     output,
                     confirmation,
@@ -509,7 +512,7 @@ final class ClientCommand {
         private boolean undo;
 
         @Override
-        int run(ClusterClient cluster, Output output) {
+        int run(ClusterClient cluster, CommandOutput output) {
             ResourceView old =
                     cluster.read(api -> api.resources(Resource.Type.CLIENT.word())).stream()
                             .filter(r -> r.name().equals(name) || r.id().toString().equals(name))
@@ -573,7 +576,7 @@ final class ClientCommand {
     static String rpo(ClientView.Rpo rpo) {
         return rpo.target()
                 + (rpo.held() ? ", now " : " MISSED, now ")
-                + Text.seconds(rpo.seconds())
+                + CliFormat.seconds(rpo.seconds())
                 + (rpo.problem() == null ? "" : ": " + rpo.problem());
     }
 
@@ -583,7 +586,7 @@ final class ClientCommand {
                 + (rto.seconds() == null
                         ? ", not measured"
                         : (Boolean.TRUE.equals(rto.held()) ? ", takes " : " MISSED, takes ")
-                                + Text.seconds(rto.seconds()));
+                                + CliFormat.seconds(rto.seconds()));
     }
 
     /** Lists clients. */
@@ -595,7 +598,7 @@ final class ClientCommand {
             footer = {"", "Example: holdfast client list --json"})
     static final class Listing extends ApiCommand {
         @Override
-        int run(ClusterClient cluster, Output output) {
+        int run(ClusterClient cluster, CommandOutput output) {
             List<ClientView> all = cluster.read(api -> api.clients());
             if (!output.isJson() && all.stream().allMatch(client -> client.facts() != null)) {
                 output.result(all, table(all));
@@ -614,8 +617,8 @@ final class ClientCommand {
         }
 
         private static String table(List<ClientView> clients) {
-            Text.Table table =
-                    new Text.Table(
+            CliFormat.Table table =
+                    new CliFormat.Table(
                             "CLIENT",
                             "LAST BACKUP",
                             "NEXT BACKUP",
@@ -631,8 +634,8 @@ final class ClientCommand {
                 ClientView.Facts client = Objects.requireNonNull(listed.facts());
                 table.row(
                         listed.name() + (client.revoked() ? " (revoked)" : ""),
-                        listed.lastBackup() == null ? "never" : Text.time(listed.lastBackup()),
-                        listed.nextBackup() == null ? "none" : Text.time(listed.nextBackup()),
+                        listed.lastBackup() == null ? "never" : CliFormat.time(listed.lastBackup()),
+                        listed.nextBackup() == null ? "none" : CliFormat.time(listed.nextBackup()),
                         listed.rpo() == null ? "-" : rpo(listed.rpo()),
                         listed.rto() == null ? "-" : rto(listed.rto()),
                         client.group(),

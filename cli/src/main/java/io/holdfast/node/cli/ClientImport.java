@@ -9,11 +9,11 @@ import io.holdfast.node.api.Requests;
 import io.holdfast.node.api.ResourceView;
 import io.holdfast.node.api.Saved;
 import io.holdfast.node.init.ClientEnrolment;
-import io.holdfast.node.init.DomainShare;
-import io.holdfast.node.resourcefile.HostsFile;
-import io.holdfast.node.resourcefile.Kind;
-import io.holdfast.node.resourcefile.RecordFile;
-import io.holdfast.node.resourcefile.RecordPlan;
+import io.holdfast.node.init.DomainEnrolmentKey;
+import io.holdfast.node.resourcefile.ApplyPlan;
+import io.holdfast.node.resourcefile.ClientCsvFile;
+import io.holdfast.node.resourcefile.ResourceKind;
+import io.holdfast.node.resourcefile.ResourceYamlFile;
 import io.holdfast.standard.ClientResource;
 import io.holdfast.standard.Endpoint;
 import io.holdfast.standard.Resource;
@@ -56,10 +56,10 @@ final class ClientImport {
      * @param defaults for the cells that are empty, by the keys of the fields
      * @param invite whether lines are printed also where every address has a port
      */
-    record Wishes(
+    record Options(
             Map<String, String> defaults,
             boolean invite,
-            Validity validity,
+            InviteExpiryOption validity,
             @Nullable Path clusterDir,
             @Nullable Path passphraseFile) {}
 
@@ -70,25 +70,29 @@ final class ClientImport {
      * @param agents folders that were written
      */
     private record Done(
-            List<String> added, List<String> existing, List<JoinLine> join, List<String> agents) {}
+            List<String> added,
+            List<String> existing,
+            List<JoinCommandLine> join,
+            List<String> agents) {}
 
     private final ClusterClient cluster;
-    private final Output output;
-    private final Wishes wishes;
+    private final CommandOutput output;
+    private final Options wishes;
     private final Done done =
             new Done(new ArrayList<>(), new ArrayList<>(), new ArrayList<>(), new ArrayList<>());
-    private final Map<String, DomainShare> shares = new HashMap<>();
+    private final Map<String, DomainEnrolmentKey> shares = new HashMap<>();
     private final SecureRandom random = new SecureRandom();
 
-    ClientImport(ClusterClient cluster, Output output, Wishes wishes) {
+    ClientImport(ClusterClient cluster, CommandOutput output, Options wishes) {
         this.cluster = cluster;
         this.output = output;
         this.wishes = wishes;
     }
 
     int run(Path file) throws IOException, ConfigException {
-        List<RecordFile.Entry> rows = HostsFile.parse(file.toString(), read(file), output::note);
-        new RecordFile(rows).warnings(file.toString()).forEach(output::note);
+        List<ResourceYamlFile.Entry> rows =
+                ClientCsvFile.parse(file.toString(), read(file), output::note);
+        new ResourceYamlFile(rows).warnings(file.toString()).forEach(output::note);
         List<ResourceView> record = cluster.read(api -> api.resources(null));
         List<ResourceView> clients = fresh(file, rows, record);
         if (clients.isEmpty()) {
@@ -96,14 +100,14 @@ final class ClientImport {
                     done,
                     (rows.size() == 1
                                     ? "Its client is"
-                                    : "All " + Text.count(rows.size()) + " clients are")
+                                    : "All " + CliFormat.count(rows.size()) + " clients are")
                             + " there already; nothing was changed.");
             return ExitCode.DONE;
         }
         for (List<ResourceView> some : batches(clients, Requests.MOST_CHANGES / 10)) {
-            Costs costs = Costs.of(cluster, new Requests.Changes(some, List.of()));
+            ImpactPreview costs = ImpactPreview.of(cluster, new Requests.Changes(some, List.of()));
             if (!costs.forecast().refused().isEmpty()) {
-                throw new Problem(
+                throw new CliException(
                         ExitCode.REFUSED,
                         costs.refusals().strip(),
                         "No client was added. Correct that first.");
@@ -127,14 +131,14 @@ final class ClientImport {
                 write(
                         clients,
                         invites
-                                ? Optional.of(new Inviting(cluster, wishes.validity()))
+                                ? Optional.of(new InvitationIssuer(cluster, wishes.validity()))
                                 : Optional.empty());
         String sums =
                 added()
                         + (done.existing().isEmpty()
                                 ? ". "
                                 : ", and "
-                                        + Text.count(done.existing().size())
+                                        + CliFormat.count(done.existing().size())
                                         + (done.existing().size() == 1
                                                 ? " that was there is left as it is. "
                                                 : " that were there are left as they are. "))
@@ -143,7 +147,7 @@ final class ClientImport {
                                         + done.join().getFirst().until()
                                         + ".\n"
                                 : "Start each agent on its machine: holdfast agent --config FOLDER/agent.json\n");
-        output.note(sums + Output.line(saved).strip());
+        output.note(sums + CommandOutput.line(saved).strip());
         if (output.isJson()) {
             output.saved(saved.with(done), "");
         }
@@ -158,13 +162,13 @@ final class ClientImport {
     private String read(Path file) throws IOException {
         try (InputStream in =
                 file.toString().equals("-") ? System.in : Files.newInputStream(file)) {
-            byte[] bytes = in.readNBytes(4 * HostsFile.MOST_CHARS + 8);
+            byte[] bytes = in.readNBytes(4 * ClientCsvFile.MOST_CHARS + 8);
             TextFiles.encodingWarning(file.toString(), bytes).ifPresent(output::note);
             return TextFiles.decode(bytes);
         }
     }
 
-    private Map<String, String> given(RecordFile.Entry row) {
+    private Map<String, String> given(ResourceYamlFile.Entry row) {
         Map<String, String> given = new HashMap<>(wishes.defaults());
         given.putAll(row.words());
         return given;
@@ -172,24 +176,31 @@ final class ClientImport {
 
     /** The clients that the record does not have. @throws ConfigException with each line that is wrong */
     private List<ResourceView> fresh(
-            Path file, List<RecordFile.Entry> rows, List<ResourceView> record)
+            Path file, List<ResourceYamlFile.Entry> rows, List<ResourceView> record)
             throws ConfigException {
         Set<String> there =
                 record.stream()
                         .filter(r -> r.type().equals(Resource.Type.CLIENT.word()))
                         .map(ResourceView::name)
                         .collect(Collectors.toSet());
-        List<RecordFile.Entry> entries = new ArrayList<>();
-        for (RecordFile.Entry row : rows) {
+        List<ResourceYamlFile.Entry> entries = new ArrayList<>();
+        for (ResourceYamlFile.Entry row : rows) {
             if (there.contains(row.name())) {
                 done.existing().add(row.name());
             } else {
                 Map<String, String> words =
                         ClientCommand.completed(given(row), row.name(), cluster);
-                entries.add(new RecordFile.Entry(Kind.CLIENT, row.name(), words, "", row.line()));
+                entries.add(
+                        new ResourceYamlFile.Entry(
+                                ResourceKind.CLIENT, row.name(), words, "", row.line()));
             }
         }
-        return RecordPlan.of(file.toString(), new RecordFile(entries), record, false, Jobs::newId)
+        return ApplyPlan.of(
+                        file.toString(),
+                        new ResourceYamlFile(entries),
+                        record,
+                        false,
+                        JobCommandSupport::newId)
                 .changes()
                 .stream()
                 .map(change -> ResourceView.of(change.resource().toResource(), 0))
@@ -207,7 +218,7 @@ final class ClientImport {
             if (key.type().equals(Resource.Type.DOMAIN_KEY.word()) && used.contains(key.name())) {
                 shares.put(
                         key.name(),
-                        Enrolment.share(cluster, key.toResource(), wishes.passphraseFile()));
+                        AgentEnroller.share(cluster, key.toResource(), wishes.passphraseFile()));
             }
         }
     }
@@ -223,14 +234,14 @@ final class ClientImport {
         return clients.parallelStream().collect(Collectors.toMap(ResourceView::id, this::keys));
     }
 
-    private Saved<?> write(List<ResourceView> clients, Optional<Inviting> inviting)
+    private Saved<?> write(List<ResourceView> clients, Optional<InvitationIssuer> inviting)
             throws IOException {
         Saved<?> saved = null;
-        try (Output.Progress progress = output.progress()) {
+        try (CommandOutput.Progress progress = output.progress()) {
             for (List<ResourceView> some : batches(clients, BATCH)) {
                 progress.show(
                         "Added "
-                                + Text.count(done.added().size())
+                                + CliFormat.count(done.added().size())
                                 + " of "
                                 + Counts.of(clients.size(), "client"));
                 try {
@@ -238,7 +249,7 @@ final class ClientImport {
                             inviting.isPresent()
                                     ? invite(inviting.get(), some, progress)
                                     : enrol(some, progress);
-                } catch (ApiException | IOException | Problem e) {
+                } catch (ApiException | IOException | CliException e) {
                     progress.note(
                             added()
                                     + ". Repeat this for the others. Those of "
@@ -257,13 +268,14 @@ final class ClientImport {
         return Objects.requireNonNull(saved);
     }
 
-    private Saved<?> invite(Inviting inviting, List<ResourceView> clients, Output.Progress progress)
+    private Saved<?> invite(
+            InvitationIssuer inviting, List<ResourceView> clients, CommandOutput.Progress progress)
             throws IOException {
         List<ResourceView> writes = new ArrayList<>();
-        List<JoinLine> lines = new ArrayList<>();
+        List<JoinCommandLine> lines = new ArrayList<>();
         Map<UUID, ClientKeys> keys = keys(clients);
         for (ResourceView client : clients) {
-            Inviting.Draft draft =
+            InvitationIssuer.Draft draft =
                     inviting.draft(
                             client,
                             Objects.requireNonNull(keys.get(client.id())),
@@ -280,7 +292,7 @@ final class ClientImport {
         return saved;
     }
 
-    private Saved<?> enrol(List<ResourceView> clients, Output.Progress progress)
+    private Saved<?> enrol(List<ResourceView> clients, CommandOutput.Progress progress)
             throws IOException {
         ClientEnrolment enrolment =
                 new ClientEnrolment(
@@ -332,7 +344,7 @@ final class ClientImport {
     }
 
     /** Rows of a table in CSV, below its head where they are the first. */
-    private void print(Output.Progress progress, String head, Stream<String> rows) {
+    private void print(CommandOutput.Progress progress, String head, Stream<String> rows) {
         if (!output.isJson()) {
             progress.close();
             output.result(

@@ -6,7 +6,7 @@ import io.holdfast.node.api.HealthView;
 import io.holdfast.node.api.NodeApi;
 import io.holdfast.node.api.SitesView;
 import io.holdfast.node.client.RestClient;
-import io.holdfast.node.config.NodeStart;
+import io.holdfast.node.config.NodeStartHint;
 import io.holdfast.node.init.OperatorContext;
 import io.holdfast.standard.Epoch;
 import io.holdfast.standard.FormatException;
@@ -90,11 +90,12 @@ final class ClusterClient implements AutoCloseable {
     private OperatorContext context;
     private final TlsMaterial tls;
     private final HttpClient pool;
-    private final long answerBytes = Hosted.isCurrent() ? Hosted.ANSWER_BYTES : Long.MAX_VALUE;
+    private final long answerBytes =
+            CommandSandbox.isCurrent() ? CommandSandbox.ANSWER_BYTES : Long.MAX_VALUE;
     private final Consumer<String> notes;
 
     /** The node that took writes when all were last asked, at {@link #lookedNanos}. */
-    private @Nullable Seen leader;
+    private @Nullable NodeHealth leader;
 
     private long lookedNanos;
 
@@ -109,13 +110,13 @@ final class ClusterClient implements AutoCloseable {
      * Opens the operator's identity.
      *
      * @param notes takes lines for people: what is waited for
-     * @throws Problem when it has expired, or is an agent's or a storage's
+     * @throws CliException when it has expired, or is an agent's or a storage's
      */
     static ClusterClient open(OperatorContext context, Consumer<String> notes) throws IOException {
         TlsMaterial tls = TlsMaterial.load(context.identity());
         if (Set.of(PeerIdentity.AGENT, PeerIdentity.STORAGE).contains(tls.identity().role())) {
             // A node would hang up without a word, and raise an alarm.
-            throw new Problem(
+            throw new CliException(
                     ExitCode.REFUSED,
                     "The certificate in "
                             + context.identity()
@@ -126,7 +127,7 @@ final class ClusterClient implements AutoCloseable {
         }
         java.time.Instant end = tls.chain().get(0).getNotAfter().toInstant();
         if (InstantSource.system().instant().isAfter(end)) {
-            throw new Problem(
+            throw new CliException(
                     ExitCode.FAILED,
                     "The certificate of operator "
                             + context.operator()
@@ -158,7 +159,7 @@ final class ClusterClient implements AutoCloseable {
      * @param health absent when it did not answer
      * @param silent whether it did not answer, and did not refuse the connection, either
      */
-    record Seen(
+    record NodeHealth(
             OperatorContext.Node node, NodeApi api, @Nullable HealthView health, boolean silent) {
         boolean answered() {
             return health != null;
@@ -181,22 +182,23 @@ final class ClusterClient implements AutoCloseable {
      * Asks nodes for their health at once; the best first, those without an answer last. While none answers,
      * one that took the connection is waited for: busy is not down.
      */
-    List<Seen> look(List<OperatorContext.Node> nodes) {
-        List<Seen> seen = new ArrayList<>();
+    List<NodeHealth> look(List<OperatorContext.Node> nodes) {
+        List<NodeHealth> seen = new ArrayList<>();
         try (ExecutorService threads = Executors.newVirtualThreadPerTaskExecutor()) {
-            ExecutorCompletionService<Seen> answers = new ExecutorCompletionService<>(threads);
-            List<Future<Seen>> asked = new ArrayList<>();
+            ExecutorCompletionService<NodeHealth> answers =
+                    new ExecutorCompletionService<>(threads);
+            List<Future<NodeHealth>> asked = new ArrayList<>();
             for (OperatorContext.Node node : nodes) {
                 asked.add(answers.submit(() -> ask(node)));
             }
             long began = System.nanoTime();
             long deadline = began + USUAL.toNanos();
             while (seen.size() < nodes.size()) {
-                Future<Seen> answer =
+                Future<NodeHealth> answer =
                         answers.poll(deadline - System.nanoTime(), TimeUnit.NANOSECONDS);
                 if (answer == null) {
                     if (deadline - began > USUAL.toNanos()
-                            || seen.stream().anyMatch(Seen::answered)) {
+                            || seen.stream().anyMatch(NodeHealth::answered)) {
                         break;
                     }
                     notes.accept(
@@ -207,7 +209,7 @@ final class ClusterClient implements AutoCloseable {
                     deadline = began + BUSY.toNanos();
                     continue;
                 }
-                Seen one = answer.get();
+                NodeHealth one = answer.get();
                 seen.add(one);
                 if (one.answered()) {
                     Duration grace = one.writable() ? GRACE : STANDBY_GRACE;
@@ -222,25 +224,25 @@ final class ClusterClient implements AutoCloseable {
         }
         seen.addAll(silent(nodes, seen));
         seen.sort(
-                Comparator.comparing(Seen::answered)
-                        .thenComparingLong(Seen::epoch)
-                        .thenComparing(Seen::writable)
+                Comparator.comparing(NodeHealth::answered)
+                        .thenComparingLong(NodeHealth::epoch)
+                        .thenComparing(NodeHealth::writable)
                         .reversed());
         seen.stream()
                 .limit(1)
                 .filter(s -> s.writable() || isAhead(s))
-                .map(Seen::health)
+                .map(NodeHealth::health)
                 .filter(Objects::nonNull)
                 .map(HealthView::sites)
                 .filter(Objects::nonNull)
                 .forEach(this::learn);
-        leader = seen.stream().limit(1).filter(Seen::writable).findFirst().orElse(null);
+        leader = seen.stream().limit(1).filter(NodeHealth::writable).findFirst().orElse(null);
         lookedNanos = System.nanoTime();
         return seen;
     }
 
     /** Whether a node that does not lead knows more nodes than the context: the leader may be among them. */
-    private boolean isAhead(Seen node) {
+    private boolean isAhead(NodeHealth node) {
         HealthView health = node.health();
         return health != null
                 && health.sites() != null
@@ -267,10 +269,10 @@ final class ClusterClient implements AutoCloseable {
     }
 
     /** Those of which nothing is known yet. */
-    private List<Seen> silent(List<OperatorContext.Node> nodes, List<Seen> seen) {
+    private List<NodeHealth> silent(List<OperatorContext.Node> nodes, List<NodeHealth> seen) {
         return nodes.stream()
                 .filter(n -> seen.stream().noneMatch(s -> s.node().equals(n)))
-                .map(n -> new Seen(n, client(n).api(), null, true))
+                .map(n -> new NodeHealth(n, client(n).api(), null, true))
                 .toList();
     }
 
@@ -278,16 +280,16 @@ final class ClusterClient implements AutoCloseable {
         return RestClient.of(pool, new TlsIdentity(tls), node.rest()).reading(answerBytes);
     }
 
-    private Seen ask(OperatorContext.Node node) {
+    private NodeHealth ask(OperatorContext.Node node) {
         RestClient client = client(node);
         NodeApi api = client.api();
         while (true) {
             try {
-                return new Seen(node, api, client.health(BUSY), false);
+                return new NodeHealth(node, api, client.health(BUSY), false);
             } catch (ApiException e) {
                 if (!(e.getCause() instanceof HttpConnectTimeoutException)
                         || !takesConnections(node)) {
-                    return new Seen(node, api, null, false);
+                    return new NodeHealth(node, api, null, false);
                 }
                 // It had no time for the handshake: whoever waits for it interrupts this.
             }
@@ -311,7 +313,7 @@ final class ClusterClient implements AutoCloseable {
 
     /** As {@link #read}, for what is asked again and again: an answer may be of a node that led until seconds ago. */
     <T> T poll(Function<NodeApi, T> call) {
-        Seen known = leader;
+        NodeHealth known = leader;
         if (known != null && System.nanoTime() - lookedNanos < TRUSTED.toNanos()) {
             try {
                 return call.apply(known.api());
@@ -329,7 +331,7 @@ final class ClusterClient implements AutoCloseable {
      * @param patient whether a leader is waited for as long as a write would wait for one
      */
     <T> T readNewest(boolean patient, Function<NodeApi, T> call) {
-        List<Seen> nodes = look(context.nodes());
+        List<NodeHealth> nodes = look(context.nodes());
         long began = System.nanoTime();
         while (patient
                 && !nodes.getFirst().writable()
@@ -373,14 +375,14 @@ final class ClusterClient implements AutoCloseable {
                 Thread.sleep(PAUSE_MILLIS);
             } catch (InterruptedException e) {
                 Thread.currentThread().interrupt();
-                throw new Problem(
+                throw new CliException(
                         ExitCode.FAILED, "Interrupted while waiting for the active site.", "");
             }
         }
     }
 
     /** Whether, beside a node that answers, one is busy, or of an active site that finds out who leads. */
-    private static boolean mayLeadSoon(List<Seen> nodes) {
+    private static boolean mayLeadSoon(List<NodeHealth> nodes) {
         return nodes.getFirst().answered()
                 && nodes.stream()
                         .anyMatch(n -> {
@@ -399,10 +401,10 @@ final class ClusterClient implements AutoCloseable {
     }
 
     /** The nodes that a failover may be asked of: those of the site that is to take over. */
-    List<Seen> standby(Site site) {
-        List<Seen> nodes = look(context.nodes(site));
+    List<NodeHealth> standby(Site site) {
+        List<NodeHealth> nodes = look(context.nodes(site));
         if (nodes.isEmpty()) {
-            throw new Problem(
+            throw new CliException(
                     ExitCode.FAILED,
                     "The context of cluster "
                             + context.name()
@@ -413,9 +415,9 @@ final class ClusterClient implements AutoCloseable {
         }
         if (!nodes.get(0).answered()) {
             if (nodes.get(0).silent()) {
-                throw new Problem(ExitCode.FAILED, names(nodes) + HANGS, NEXT_WHEN_IT_HANGS);
+                throw new CliException(ExitCode.FAILED, names(nodes) + HANGS, NEXT_WHEN_IT_HANGS);
             }
-            throw new Problem(
+            throw new CliException(
                     ExitCode.FAILED,
                     "No node of site "
                             + site.word()
@@ -426,14 +428,14 @@ final class ClusterClient implements AutoCloseable {
                                             .map(n -> n.rest().toString())
                                             .toList())
                             + ".",
-                    "Start it there: " + NodeStart.command(nodes.getFirst().node().id()) + ".");
+                    "Start it there: " + NodeStartHint.command(nodes.getFirst().node().id()) + ".");
         }
-        return nodes.stream().filter(Seen::answered).toList();
+        return nodes.stream().filter(NodeHealth::answered).toList();
     }
 
-    private <T> T inTurn(List<Seen> nodes, Function<NodeApi, T> call) {
+    private <T> T inTurn(List<NodeHealth> nodes, Function<NodeApi, T> call) {
         ApiException best = null;
-        for (Seen node : nodes) {
+        for (NodeHealth node : nodes) {
             try {
                 return call.apply(node.api());
             } catch (ApiException e) {
@@ -458,16 +460,17 @@ final class ClusterClient implements AutoCloseable {
         if (best == null) {
             throw new IllegalStateException("a context names at least one node");
         }
-        List<Seen> silent = nodes.stream().filter(Seen::silent).toList();
+        List<NodeHealth> silent = nodes.stream().filter(NodeHealth::silent).toList();
         if (activeSiteIsAway(best, nodes) && !silent.isEmpty()) {
-            List<Seen> now = new ArrayList<>(look(silent.stream().map(Seen::node).toList()));
-            if (now.stream().anyMatch(Seen::answered)) {
+            List<NodeHealth> now =
+                    new ArrayList<>(look(silent.stream().map(NodeHealth::node).toList()));
+            if (now.stream().anyMatch(NodeHealth::answered)) {
                 nodes.stream().filter(n -> !n.silent()).forEach(now::add);
                 return inTurn(now, call);
             }
         }
         if (best.kind() == ApiException.Kind.UNAVAILABLE
-                && nodes.stream().noneMatch(Seen::answered)) {
+                && nodes.stream().noneMatch(NodeHealth::answered)) {
             if (!silent.isEmpty()) {
                 throw new ApiException(best.kind(), names(silent) + HANGS, NEXT_WHEN_IT_HANGS);
             }
@@ -488,7 +491,7 @@ final class ClusterClient implements AutoCloseable {
                                     + context.operator()
                                     + "; or name another --context."
                             : "Start one: "
-                                    + NodeStart.command(nodes.getFirst().node().id())
+                                    + NodeStartHint.command(nodes.getFirst().node().id())
                                     + "; or name another --context. A start takes some seconds.");
         }
         throw activeSiteIsAway(best, nodes)
@@ -513,18 +516,18 @@ final class ClusterClient implements AutoCloseable {
      * Whether a standby did not do what the active site does, or cannot yet, because it has not received the
      * record; and nobody there answers.
      */
-    private static boolean activeSiteIsAway(ApiException answer, List<Seen> nodes) {
+    private static boolean activeSiteIsAway(ApiException answer, List<NodeHealth> nodes) {
         return (answer.kind() == ApiException.Kind.REFUSED
                         || answer.kind() == ApiException.Kind.UNAVAILABLE)
                 && STANDBY.equals(answer.mode())
                 && nodes.stream()
                         .filter(n -> n.node().site() != Site.WITNESS)
-                        .map(Seen::health)
+                        .map(NodeHealth::health)
                         .filter(Objects::nonNull)
                         .allMatch(health -> health.role().equals(STANDBY));
     }
 
-    private static String names(List<Seen> nodes) {
+    private static String names(List<NodeHealth> nodes) {
         return String.join(
                 ", ", nodes.stream().map(n -> n.node().id() + " " + n.node().rest()).toList());
     }

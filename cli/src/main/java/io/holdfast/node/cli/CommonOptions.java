@@ -1,6 +1,6 @@
 package io.holdfast.node.cli;
 
-import io.holdfast.common.FileAccess;
+import io.holdfast.common.FileAccessCheck;
 import io.holdfast.node.init.OperatorContext;
 import io.holdfast.standard.FormatException;
 import java.io.IOException;
@@ -41,7 +41,7 @@ final class CommonOptions {
 
     /** The folder whose context needs no naming. */
     static Path usualFolder() {
-        return FileAccess.home().resolve(".config/holdfast");
+        return FileAccessCheck.home().resolve(".config/holdfast");
     }
 
     /** What to type first with a new context. */
@@ -61,12 +61,12 @@ final class CommonOptions {
     /** Reads the context. @throws Problem when there is none or it cannot be used */
     OperatorContext context() throws IOException {
         Path file = contextFile();
-        FileAccess.requireReadable(file);
+        FileAccessCheck.requireReadable(file);
         if (!hasContext()) {
-            throw new Problem(
+            throw new CliException(
                     ExitCode.USAGE,
                     "There is no operator's context at " + file + ".",
-                    (context == null && !FileAccess.isRoot()
+                    (context == null && !FileAccessCheck.isRoot()
                                     ? "If root has one, as after init, try with sudo. "
                                     : "")
                             + "Name the one that init wrote: --context DIR/operator/context.json. On another machine,"
@@ -76,7 +76,7 @@ final class CommonOptions {
         try {
             return OperatorContext.read(file);
         } catch (FormatException e) {
-            throw new Problem(
+            throw new CliException(
                     ExitCode.USAGE, "Context " + file + ": " + e.getMessage(), "Correct the file.");
         }
     }

@@ -36,7 +36,7 @@ final class CompletionCommand implements Callable<Integer> {
     @Override
     public Integer call() {
         if (!SHELLS.contains(shell)) {
-            throw new Problem(
+            throw new CliException(
                     ExitCode.USAGE,
                     "There is no completion for '" + shell + "'.",
                     "Shells: " + String.join(", ", SHELLS) + ".");
@@ -44,7 +44,7 @@ final class CompletionCommand implements Callable<Integer> {
         CommandLine holdfast = HoldfastCommand.line();
         String script =
                 shell.equals("fish") ? fish(holdfast, "") : AutoComplete.bash("holdfast", holdfast);
-        new Output(spec.commandLine().getOut(), spec.commandLine().getErr(), json)
+        new CommandOutput(spec.commandLine().getOut(), spec.commandLine().getErr(), json)
                 .result(Map.of("shell", shell, "script", script), script);
         return ExitCode.DONE;
     }

@@ -1,6 +1,6 @@
 package io.holdfast.node.cli;
 
-import io.holdfast.standard.Durations;
+import io.holdfast.standard.DurationParser;
 import io.holdfast.standard.FormatException;
 import io.holdfast.standard.TimeSpan;
 import java.time.Duration;
@@ -20,7 +20,7 @@ final class DurationOption implements ITypeConverter<Duration> {
     static final class Seconds implements ITypeConverter<Long> {
         @Override
         public Long convert(String text) {
-            return read(text, t -> Durations.parseIn(ChronoUnit.SECONDS, t));
+            return read(text, t -> DurationParser.parseIn(ChronoUnit.SECONDS, t));
         }
     }
 
@@ -28,7 +28,7 @@ final class DurationOption implements ITypeConverter<Duration> {
     static final class Days implements ITypeConverter<Integer> {
         @Override
         public Integer convert(String text) {
-            return Math.toIntExact(read(text, t -> Durations.parseIn(ChronoUnit.DAYS, t)));
+            return Math.toIntExact(read(text, t -> DurationParser.parseIn(ChronoUnit.DAYS, t)));
         }
     }
 

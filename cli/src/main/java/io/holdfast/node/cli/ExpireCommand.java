@@ -39,10 +39,10 @@ final class ExpireCommand extends ApiCommand {
                     "Also its pieces that the active site does not list, at most 1,000 at a time. Each PIECE must be its own.")
     private @Nullable String client;
 
-    @Mixin private Confirmation confirmation = new Confirmation();
+    @Mixin private ConfirmationOptions confirmation = new ConfirmationOptions();
 
     @Override
-    int run(ClusterClient cluster, Output output) {
+    int run(ClusterClient cluster, CommandOutput output) {
         if (typed.isEmpty() && client == null) {
             throw new ApiException(
                     ApiException.Kind.USAGE,
@@ -70,9 +70,10 @@ final class ExpireCommand extends ApiCommand {
                                         cluster.context().operator(),
                                         confirmation.reason(),
                                         client)));
-        Text.Table table = new Text.Table("PIECE", "EXPIRES", "BY", "REASON");
+        CliFormat.Table table = new CliFormat.Table("PIECE", "EXPIRES", "BY", "REASON");
         for (ExpiryView one : saved.result()) {
-            table.row(one.piece().toString(), Text.time(one.expired()), one.who(), one.reason());
+            table.row(
+                    one.piece().toString(), CliFormat.time(one.expired()), one.who(), one.reason());
         }
         output.saved(
                 saved,

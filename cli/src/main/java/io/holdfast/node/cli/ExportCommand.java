@@ -1,9 +1,9 @@
 package io.holdfast.node.cli;
 
 import io.holdfast.node.api.ResourceView;
-import io.holdfast.node.resourcefile.Kind;
-import io.holdfast.node.resourcefile.RecordFile;
-import io.holdfast.node.resourcefile.RecordSchema;
+import io.holdfast.node.resourcefile.ResourceFileSchema;
+import io.holdfast.node.resourcefile.ResourceKind;
+import io.holdfast.node.resourcefile.ResourceYamlFile;
 import java.util.List;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Option;
@@ -28,19 +28,20 @@ final class ExportCommand extends ApiCommand {
     private boolean schema;
 
     @Override
-    int run(ClusterClient cluster, Output output) {
+    int run(ClusterClient cluster, CommandOutput output) {
         if (schema) {
             output.result(
-                    RecordSchema.of(), io.holdfast.node.client.ApiJson.pretty(RecordSchema.of()));
+                    ResourceFileSchema.of(),
+                    io.holdfast.node.client.ApiJson.pretty(ResourceFileSchema.of()));
             return ExitCode.DONE;
         }
         List<ResourceView> record =
                 cluster.read(api -> api.resources(null)).stream()
-                        .filter(r -> Kind.of(ResourceView.typeOf(r.type())).isPresent())
+                        .filter(r -> ResourceKind.of(ResourceView.typeOf(r.type())).isPresent())
                         .toList();
         output.result(
                 record,
-                RecordFile.print(
+                ResourceYamlFile.print(
                         record.stream().map(ResourceView::toResource).toList(),
                         List.of(
                                 "The resource DB of cluster " + cluster.context().name() + ".",

@@ -38,7 +38,7 @@ final class FailoverCommand extends ApiCommand {
     @Option(names = "--dry-run", description = "Show the pre-flight only; change nothing.")
     private boolean dryRun;
 
-    @Mixin private Confirmation confirmation = new Confirmation();
+    @Mixin private ConfirmationOptions confirmation = new ConfirmationOptions();
 
     @Option(
             names = "--site",
@@ -72,16 +72,16 @@ final class FailoverCommand extends ApiCommand {
         if (config == null) {
             return super.connect();
         }
-        char[] passphrase = Passphrases.read(passphraseFile, false);
+        char[] passphrase = PassphraseReader.read(passphraseFile, false);
         try {
-            return Rescue.open(config, passphrase).client(output()::note);
+            return EmergencyAccess.open(config, passphrase).client(output()::note);
         } finally {
             Arrays.fill(passphrase, '\0');
         }
     }
 
     @Override
-    int run(ClusterClient cluster, Output output) {
+    int run(ClusterClient cluster, CommandOutput output) {
         Site to = Site.ofWord(site);
         if (host != null) {
             Endpoint given = Endpoint.parse(host);
@@ -94,17 +94,17 @@ final class FailoverCommand extends ApiCommand {
                                     .sites())
                     .ifPresent(cluster::learn);
         }
-        List<ClusterClient.Seen> nodes = cluster.standby(to);
-        ClusterClient.Seen node = nodes.get(0);
+        List<ClusterClient.NodeHealth> nodes = cluster.standby(to);
+        ClusterClient.NodeHealth node = nodes.get(0);
         PreflightView preflight = node.api().failoverPreflight();
         boolean refused =
                 preflight.verdict() == PreflightView.Verdict.REFUSED
                         || preflight.verdict() == PreflightView.Verdict.NEEDS_FORCE && !force;
         if (dryRun) {
-            output.result(preflight, Failovers.show(preflight));
+            output.result(preflight, FailoverPrinter.show(preflight));
             return refused ? ExitCode.REFUSED : ExitCode.DONE;
         }
-        for (String line : Failovers.show(preflight).split("\n", -1)) {
+        for (String line : FailoverPrinter.show(preflight).split("\n", -1)) {
             output.note(line);
         }
         if (refused) {
@@ -128,17 +128,17 @@ final class FailoverCommand extends ApiCommand {
                 cluster.context().name(),
                 "Site " + to.word() + " takes over in epoch " + preflight.nextEpoch() + ".",
                 output);
-        UUID operation = Jobs.newId();
+        UUID operation = JobCommandSupport.newId();
         Requests.Failover request =
                 new Requests.Failover(
                         force, cluster.context().operator(), confirmation.reason(), operation);
         FailoverView view =
-                new MoveSteps(operation, output)
+                new FailoverProgress(operation, output)
                         .tellDuring(
                                 node.api(),
                                 () -> node.api().failover(request),
                                 FailoverView::steps);
-        output.result(view, Failovers.show(view));
+        output.result(view, FailoverPrinter.show(view));
         if (config != null) {
             output.note(
                     "For all other commands: holdfast operator recover NAME --config " + config);

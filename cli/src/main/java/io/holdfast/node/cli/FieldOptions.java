@@ -1,8 +1,8 @@
 package io.holdfast.node.cli;
 
-import io.holdfast.node.resourcefile.Field;
-import io.holdfast.node.resourcefile.Kind;
-import io.holdfast.standard.Booleans;
+import io.holdfast.node.resourcefile.ResourceField;
+import io.holdfast.node.resourcefile.ResourceKind;
+import io.holdfast.standard.BooleanParser;
 import java.util.Arrays;
 import java.util.LinkedHashMap;
 import java.util.Map;
@@ -19,7 +19,7 @@ final class FieldOptions {
     private FieldOptions() {}
 
     /** Takes the next word for the option's only where it is one: it may also be a name. */
-    private static final class Truth implements IParameterPreprocessor {
+    private static final class BooleanArgument implements IParameterPreprocessor {
         @Override
         public boolean preprocess(
                 Stack<String> args, CommandSpec command, ArgSpec option, Map<String, Object> info) {
@@ -35,7 +35,8 @@ final class FieldOptions {
             boolean named =
                     command.positionalParameters().stream()
                             .noneMatch(p -> p.originalStringValues().isEmpty());
-            return word.matches("true|false|") || (named && Booleans.tryParse(word).isPresent());
+            return word.matches("true|false|")
+                    || (named && BooleanParser.tryParse(word).isPresent());
         }
     }
 
@@ -45,8 +46,8 @@ final class FieldOptions {
      * @param isNew whether it makes the resource: then what a resource must have is required
      * @param left keys of fields that the command does without, or has a default for
      */
-    static void add(CommandSpec command, Kind kind, boolean isNew, Set<String> left) {
-        for (Field field : kind.fields()) {
+    static void add(CommandSpec command, ResourceKind kind, boolean isNew, Set<String> left) {
+        for (ResourceField field : kind.fields()) {
 
             OptionSpec.Builder option =
                     OptionSpec.builder(field.option())
@@ -56,16 +57,16 @@ final class FieldOptions {
                             .description(field.description());
             command.addOption(
                     field.isTruth()
-                            ? option.arity("0..1").preprocessor(new Truth()).build()
+                            ? option.arity("0..1").preprocessor(new BooleanArgument()).build()
                             : option.build());
         }
     }
 
     /** What was given of the fields; an empty value takes one away. */
-    static Map<String, String> given(CommandSpec command, Kind kind) {
+    static Map<String, String> given(CommandSpec command, ResourceKind kind) {
         ParseResult parsed = command.commandLine().getParseResult();
         Map<String, String> given = new LinkedHashMap<>();
-        for (Field field : kind.fields()) {
+        for (ResourceField field : kind.fields()) {
             if (parsed.hasMatchedOption(field.option())) {
                 given.put(
                         field.key(),
@@ -77,10 +78,10 @@ final class FieldOptions {
         return given;
     }
 
-    private static String lines(Field field, ParseResult parsed) {
+    private static String lines(ResourceField field, ParseResult parsed) {
         String[] values = parsed.matchedOptionValue(field.option(), new String[0]);
         if (values.length > 1 && Arrays.stream(values).anyMatch(String::isBlank)) {
-            throw new Problem(
+            throw new CliException(
                     ExitCode.USAGE,
                     "One " + field.option() + " is empty, and others are not.",
                     "An empty one takes all away, and stands alone. Is a variable of your script"

@@ -60,14 +60,14 @@ final class FindCommand extends ApiCommand {
     private long patience;
 
     @Override
-    int run(ClusterClient cluster, Output output) throws InterruptedException {
+    int run(ClusterClient cluster, CommandOutput output) throws InterruptedException {
         FindApi.Search search =
                 new FindApi.Search(
-                        pattern, false, client, at == null ? null : PointInTime.micros(at), limit);
+                        pattern, false, client, at == null ? null : TimeOptions.micros(at), limit);
         long began = System.nanoTime();
         long end = began + TimeUnit.SECONDS.toNanos(patience);
         FoundView found = cluster.read(api -> api.find(search));
-        try (Output.Progress progress = output.progress()) {
+        try (CommandOutput.Progress progress = output.progress()) {
             while (!found.gapsOf(FoundView.Cause.INDEXING).isEmpty() && System.nanoTime() < end) {
                 progress.show(line(found.gapsOf(FoundView.Cause.INDEXING).getFirst()));
                 // Ever more seldom: each search takes time from indexing.
@@ -83,19 +83,21 @@ final class FindCommand extends ApiCommand {
     }
 
     private static String text(FoundView found) {
-        Text.Table table =
-                new Text.Table("MODIFIED", ">SIZE", ">VERSIONS", "LAST BACKUP WITH IT", "PATH");
+        CliFormat.Table table =
+                new CliFormat.Table(
+                        "MODIFIED", ">SIZE", ">VERSIONS", "LAST BACKUP WITH IT", "PATH");
         for (FoundView.Hit hit : found.hits()) {
             FoundView.Version newest = hit.versions().getFirst();
             table.row(
-                    Text.time(newest.modified()),
-                    newest.folder() ? "folder" : Text.count(newest.size()),
-                    Text.count(hit.allVersions()),
-                    Text.time(newest.last()) + (hit.goneSince() == null ? "" : ", then gone"),
+                    CliFormat.time(newest.modified()),
+                    newest.folder() ? "folder" : CliFormat.count(newest.size()),
+                    CliFormat.count(hit.allVersions()),
+                    CliFormat.time(newest.last()) + (hit.goneSince() == null ? "" : ", then gone"),
                     hit.client() + ":" + hit.path());
         }
         StringBuilder text =
-                new StringBuilder(table.isEmpty() ? "Nothing" : table + Text.count(found.paths()));
+                new StringBuilder(
+                        table.isEmpty() ? "Nothing" : table + CliFormat.count(found.paths()));
         text.append(" found in ")
                 .append(found.searched())
                 .append(

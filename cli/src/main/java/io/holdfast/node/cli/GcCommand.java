@@ -26,7 +26,7 @@ final class GcCommand extends ApiCommand {
     private boolean pieces;
 
     @Override
-    int run(ClusterClient cluster, Output output) {
+    int run(ClusterClient cluster, CommandOutput output) {
         if (dryRun) {
             GcPlanView plan = cluster.write(api -> api.gcPlan());
             output.result(plan, show(plan, pieces));
@@ -34,7 +34,7 @@ final class GcCommand extends ApiCommand {
             return all ? ExitCode.DONE : ExitCode.FAILED;
         }
         if (pieces) {
-            throw new Problem(
+            throw new CliException(
                     ExitCode.USAGE, "--pieces needs --dry-run.", "See: holdfast gc --help.");
         }
         GcView view = cluster.write(api -> api.collect());
@@ -49,7 +49,7 @@ final class GcCommand extends ApiCommand {
             footer = {"", "Example: holdfast gc status"})
     static final class Status extends ApiCommand {
         @Override
-        int run(ClusterClient cluster, Output output) {
+        int run(ClusterClient cluster, CommandOutput output) {
             GcView view = cluster.write(api -> api.gc());
             output.result(view, show(view));
             return ExitCode.DONE;
@@ -60,14 +60,14 @@ final class GcCommand extends ApiCommand {
 
     static String show(GcView view) {
         StringBuilder text = new StringBuilder();
-        text.append(Text.count(view.expired()))
+        text.append(CliFormat.count(view.expired()))
                 .append(" expired pieces are not known to be gone everywhere, ")
                 .append(
                         view.keptAtOneSite() == 0
                                 ? ""
-                                : Text.count(view.keptAtOneSite())
+                                : CliFormat.count(view.keptAtOneSite())
                                         + " are kept by one site alone, ")
-                .append(Text.count(view.held()))
+                .append(CliFormat.count(view.held()))
                 .append(" holds");
         if (view.abandoned() != null) {
             text.append(", site ").append(view.abandoned()).append(" is abandoned");
@@ -85,7 +85,7 @@ final class GcCommand extends ApiCommand {
             text.append(": ")
                     .append(store.role())
                     .append(", grace ")
-                    .append(Text.seconds((double) store.graceSeconds()))
+                    .append(CliFormat.seconds((double) store.graceSeconds()))
                     .append(", ")
                     .append(store.sessions())
                     .append(" sessions\n");
@@ -94,11 +94,11 @@ final class GcCommand extends ApiCommand {
                 text.append("  mark ")
                         .append(mark.number())
                         .append(" of ")
-                        .append(Text.time(mark.made()))
+                        .append(CliFormat.time(mark.made()))
                         .append(": ")
-                        .append(Text.count(mark.frames()))
+                        .append(CliFormat.count(mark.frames()))
                         .append(" frames, ")
-                        .append(Text.bytes(mark.bytes()))
+                        .append(CliFormat.bytes(mark.bytes()))
                         .append(
                                 mark.confirmed()
                                         ? ", found twice"
@@ -108,18 +108,18 @@ final class GcCommand extends ApiCommand {
                         .append('\n');
             }
         }
-        Text.Table runs =
-                new Text.Table("BEGAN", "SITE", "WORK", "OUTCOME", ">FRAMES", ">BYTES", "WHY");
+        CliFormat.Table runs =
+                new CliFormat.Table("BEGAN", "SITE", "WORK", "OUTCOME", ">FRAMES", ">BYTES", "WHY");
         List<GcView.Run> newest =
                 view.runs().subList(Math.max(0, view.runs().size() - RUNS), view.runs().size());
         for (GcView.Run run : newest) {
             runs.row(
-                    Text.time(run.began()),
+                    CliFormat.time(run.began()),
                     run.site(),
                     run.work(),
                     run.outcome().isEmpty() ? "goes on" : run.outcome(),
-                    Text.count(run.frames()),
-                    Text.bytes(run.bytes()),
+                    CliFormat.count(run.frames()),
+                    CliFormat.bytes(run.bytes()),
                     String.join("; ", run.reasons()));
         }
         return text + (runs.isEmpty() ? "" : "\n" + runs);
@@ -138,16 +138,16 @@ final class GcCommand extends ApiCommand {
                 continue;
             }
             text.append(": ")
-                    .append(Text.count(store.frames()))
+                    .append(CliFormat.count(store.frames()))
                     .append(" frames, ")
-                    .append(Text.bytes(store.bytes()))
+                    .append(CliFormat.bytes(store.bytes()))
                     .append('\n');
-            Text.Table groups = new Text.Table("OUTCOME", ">BYTES", ">FRAMES", "WHY");
+            CliFormat.Table groups = new CliFormat.Table("OUTCOME", ">BYTES", ">FRAMES", "WHY");
             for (GcPlanView.Group group : store.groups()) {
                 groups.row(
                         group.outcome(),
-                        Text.bytes(group.bytes()),
-                        Text.count(group.frames()),
+                        CliFormat.bytes(group.bytes()),
+                        CliFormat.count(group.frames()),
                         group.reason());
             }
             text.append(groups);
@@ -156,19 +156,20 @@ final class GcCommand extends ApiCommand {
                 text.append(
                         "In its bucket, deleting all that waits or goes takes about %s requests, reads %s, writes %s, and frees %s.\n"
                                 .formatted(
-                                        Text.count(cost.requests()),
-                                        Text.bytes(cost.bytesRead()),
-                                        Text.bytes(cost.bytesWritten()),
-                                        Text.bytes(cost.bytesFreed())));
+                                        CliFormat.count(cost.requests()),
+                                        CliFormat.bytes(cost.bytesRead()),
+                                        CliFormat.bytes(cost.bytesWritten()),
+                                        CliFormat.bytes(cost.bytesFreed())));
             }
             if (pieces) {
-                Text.Table table = new Text.Table("PIECE", "STAYS", ">BYTES", ">OWN", "WHY");
+                CliFormat.Table table =
+                        new CliFormat.Table("PIECE", "STAYS", ">BYTES", ">OWN", "WHY");
                 for (GcPlanView.Piece piece : store.pieces()) {
                     table.row(
                             piece.piece().toString(),
                             piece.stays() ? "yes" : "no",
-                            Text.bytes(piece.bytes()),
-                            Text.bytes(piece.ownBytes()),
+                            CliFormat.bytes(piece.bytes()),
+                            CliFormat.bytes(piece.ownBytes()),
                             piece.reason());
                 }
                 text.append(table);

@@ -1,7 +1,7 @@
 package io.holdfast.node.cli;
 
 import com.google.protobuf.ByteString;
-import io.holdfast.agent.orders.GroupOrders;
+import io.holdfast.agent.orders.GroupRestoreOrders;
 import io.holdfast.agent.proto.v1.SettingsDocument;
 import io.holdfast.chunk.Reference;
 import io.holdfast.node.api.ApiException;
@@ -18,14 +18,14 @@ import io.holdfast.node.api.PieceView;
 import io.holdfast.node.api.Protection;
 import io.holdfast.node.api.ResourceView;
 import io.holdfast.node.api.Saved;
-import io.holdfast.node.init.Granting;
-import io.holdfast.node.init.RecordedKey;
+import io.holdfast.node.init.AgentPublicKey;
+import io.holdfast.node.init.ReadGrantInputs;
 import io.holdfast.standard.ClientResource;
 import io.holdfast.standard.Resource;
 import io.holdfast.standard.Site;
 import io.holdfast.standard.TagRule;
 import io.holdfast.standard.TimeSpan;
-import io.holdfast.transport.wire.Wire;
+import io.holdfast.transport.wire.WireCodec;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.security.SecureRandom;
@@ -135,7 +135,7 @@ final class GroupRestoreCommand extends ApiCommand {
     private @Nullable Path passphraseFile;
 
     @Override
-    int run(ClusterClient cluster, Output output) throws Exception {
+    int run(ClusterClient cluster, CommandOutput output) throws Exception {
         long retrySeconds =
                 TimeSpan.parse(retryFor != null ? retryFor : dryRun ? "0s" : "10m").toSeconds();
         List<ResourceView> clients =
@@ -154,7 +154,7 @@ final class GroupRestoreCommand extends ApiCommand {
                     "Reference %s, as of %s%s: %s"
                             .formatted(
                                     models.get(i).name(),
-                                    Text.time(piece.backupTime()),
+                                    CliFormat.time(piece.backupTime()),
                                     piece.protection() == Protection.UNPROTECTED
                                             ? " (not at the other site)"
                                             : "",
@@ -162,8 +162,8 @@ final class GroupRestoreCommand extends ApiCommand {
         }
 
         List<Reference> roots = dryRun && !lines ? List.of() : reviewed(cluster, pieces, output);
-        UUID id = Jobs.newId();
-        GroupOrders.Maker maker = new GroupOrders.Maker(id, new SecureRandom());
+        UUID id = JobCommandSupport.newId();
+        GroupRestoreOrders.Maker maker = new GroupRestoreOrders.Maker(id, new SecureRandom());
         String order =
                 dryRun
                         ? null
@@ -196,7 +196,7 @@ final class GroupRestoreCommand extends ApiCommand {
                         + " asks "
                         + Counts.of(started.result().size(), "device")
                         + ". "
-                        + Output.line(started).strip());
+                        + CommandOutput.line(started).strip());
         return GroupRestoresCommand.show(
                 waits ? GroupRestoresCommand.await(cluster, id, output) : started.result(),
                 false,
@@ -215,13 +215,13 @@ final class GroupRestoreCommand extends ApiCommand {
                         })
                         .toList();
         if (devices.isEmpty()) {
-            throw new Problem(
+            throw new CliException(
                     ExitCode.FAILED,
                     "There is no device in a group '" + group + "'; nothing was started.",
                     "See: holdfast client list. To add one: holdfast client add NAME --method settings --group GROUP");
         }
         if (devices.size() > most) {
-            throw new Problem(
+            throw new CliException(
                     ExitCode.FAILED,
                     "Group '%s' has %,d devices, and may have %,d here; nothing was started."
                             .formatted(group, devices.size(), most),
@@ -232,7 +232,7 @@ final class GroupRestoreCommand extends ApiCommand {
 
     /** One backup of each reference: the one that was named, else the newest. */
     private List<PieceView> pieces(ClusterClient cluster, List<Resource> models) {
-        long until = at == null ? Long.MAX_VALUE : PointInTime.micros(at);
+        long until = at == null ? Long.MAX_VALUE : TimeOptions.micros(at);
         Predicate<PieceView> usable =
                 piece ->
                         isKept(piece)
@@ -244,7 +244,7 @@ final class GroupRestoreCommand extends ApiCommand {
             if (!usable.test(piece)
                     || models.stream().noneMatch(model -> model.id().equals(piece.client()))
                     || named.put(piece.client(), piece) != null) {
-                throw new Problem(
+                throw new CliException(
                         ExitCode.USAGE,
                         "Piece %s of %s cannot be a reference here; nothing was started."
                                 .formatted(id, piece.clientName()),
@@ -256,7 +256,7 @@ final class GroupRestoreCommand extends ApiCommand {
                 .map(model ->
                         Optional.ofNullable(named.get(model.id()))
                                 .or(() ->
-                                        PiecePages.of(
+                                        PiecePaginator.of(
                                                         model.id().toString(),
                                                         filter ->
                                                                 cluster.readNewest(
@@ -273,8 +273,8 @@ final class GroupRestoreCommand extends ApiCommand {
     }
 
     /** A backup that is made now would not be of an earlier time. */
-    static Problem noBackup(String model, @Nullable String at) {
-        return new Problem(
+    static CliException noBackup(String model, @Nullable String at) {
+        return new CliException(
                 ExitCode.FAILED,
                 "Reference device "
                         + model
@@ -295,7 +295,7 @@ final class GroupRestoreCommand extends ApiCommand {
      * The rules that were typed, and then one for each reference's own tag.
      *
      * @param tags of the references, in the order of their names
-     * @throws Problem where two references have one tag, and no rule chooses: one of them may be lying
+     * @throws CliException where two references have one tag, and no rule chooses: one of them may be lying
      */
     static List<TagRule> rules(List<String> names, List<String> tags, List<String> matches) {
         List<TagRule> typed = new ArrayList<>();
@@ -303,7 +303,7 @@ final class GroupRestoreCommand extends ApiCommand {
             int sign = match.lastIndexOf('=');
             int reference = names.indexOf(match.substring(sign + 1));
             if (sign <= 0 || reference < 0) {
-                throw new Problem(
+                throw new CliException(
                         ExitCode.USAGE,
                         "'" + match + "' is no rule; nothing was started.",
                         "Write PATTERN=CLIENT, with one of these: "
@@ -319,7 +319,7 @@ final class GroupRestoreCommand extends ApiCommand {
                 continue;
             }
             if (tags.lastIndexOf(tag) != i) {
-                throw new Problem(
+                throw new CliException(
                         ExitCode.FAILED,
                         "Reference devices %s and %s both have the tag '%s'; nothing was started."
                                 .formatted(names.get(i), names.get(tags.lastIndexOf(tag)), tag),
@@ -334,11 +334,13 @@ final class GroupRestoreCommand extends ApiCommand {
      * Opens the references, and says how each differs from what the group was given last. The passphrase proves, too, that each
      * has the tag that the catalog shows.
      *
-     * @throws Problem where one differs, and nobody has named it: its device may be stolen
+     * @throws CliException where one differs, and nobody has named it: its device may be stolen
      */
-    private List<Reference> reviewed(ClusterClient cluster, List<PieceView> pieces, Output output)
+    private List<Reference> reviewed(
+            ClusterClient cluster, List<PieceView> pieces, CommandOutput output)
             throws IOException {
-        List<Granting> sealed = new ArrayList<>(cluster.read(api -> Granting.prepare(api, pieces)));
+        List<ReadGrantInputs> sealed =
+                new ArrayList<>(cluster.read(api -> ReadGrantInputs.prepare(api, pieces)));
         List<GroupRestore> jobs = cluster.read(NodeApi::groupRestores);
         for (PieceView piece : pieces) {
             givenLast(jobs, to, piece.clientName())
@@ -346,7 +348,8 @@ final class GroupRestoreCommand extends ApiCommand {
                     .filter(given -> given.piece().client().equals(piece.client()))
                     .ifPresent(sealed::add);
         }
-        List<Reference> roots = Granting.roots(sealed, Passphrases.read(passphraseFile, false));
+        List<Reference> roots =
+                ReadGrantInputs.roots(sealed, PassphraseReader.read(passphraseFile, false));
         Map<UUID, SettingsDocument> before = new HashMap<>();
         for (int i = pieces.size(); i < sealed.size(); i++) {
             before.put(sealed.get(i).piece().client(), sealed.get(i).settings(roots.get(i)));
@@ -355,8 +358,8 @@ final class GroupRestoreCommand extends ApiCommand {
         List<PieceView> unseen = new ArrayList<>();
         for (int i = 0; i < pieces.size(); i++) {
             PieceView piece = pieces.get(i);
-            SettingsChanges changes =
-                    new SettingsChanges(
+            SettingsDiff changes =
+                    new SettingsDiff(
                             Optional.ofNullable(before.get(piece.client())),
                             sealed.get(i).settings(roots.get(i)));
             boolean isNew = changes.any() && !seen.contains(piece.piece());
@@ -371,7 +374,7 @@ final class GroupRestoreCommand extends ApiCommand {
             }
         }
         if (!unseen.isEmpty() && !dryRun) {
-            throw new Problem(
+            throw new CliException(
                     ExitCode.REFUSED,
                     "Nobody has chosen these settings of %s for '%s'; nothing was started."
                             .formatted(
@@ -407,12 +410,13 @@ final class GroupRestoreCommand extends ApiCommand {
     }
 
     /** Empty where it has expired, or its storage is away: then all settings count as new. */
-    private static Optional<Granting> ifKept(ClusterClient cluster, UUID piece) {
+    private static Optional<ReadGrantInputs> ifKept(ClusterClient cluster, UUID piece) {
         try {
             return Optional.of(cluster.read(api -> api.piece(piece)))
                     .filter(GroupRestoreCommand::isKept)
                     .map(view ->
-                            cluster.read(api -> Granting.prepare(api, List.of(view))).getFirst());
+                            cluster.read(api -> ReadGrantInputs.prepare(api, List.of(view)))
+                                    .getFirst());
         } catch (ApiException e) {
             return Optional.empty();
         }
@@ -420,22 +424,23 @@ final class GroupRestoreCommand extends ApiCommand {
 
     /** For each device that has joined: its id, and a pad for its key at each site. */
     private static List<String> keys(
-            GroupOrders.Maker maker, List<Resource> devices, Output output) {
+            GroupRestoreOrders.Maker maker, List<Resource> devices, CommandOutput output) {
         List<String> keys = new ArrayList<>();
-        try (Output.Progress progress = output.progress()) {
+        try (CommandOutput.Progress progress = output.progress()) {
             for (Resource device : devices) {
                 if (keys.size() % 100 == 0) {
                     progress.show(
                             "sealing for each device: "
-                                    + Text.count(keys.size())
+                                    + CliFormat.count(keys.size())
                                     + " of "
-                                    + Text.count(devices.size()));
+                                    + CliFormat.count(devices.size()));
                 }
                 Stream.of(Site.LOCAL, Site.DR)
-                        .flatMap(site -> RecordedKey.of(device, site).stream())
+                        .flatMap(site -> AgentPublicKey.of(device, site).stream())
                         .map(recorded -> maker.pad(device.id(), recorded.key()))
                         .reduce(ByteString::concat)
-                        .ifPresent(pads -> keys.add(base64(Wire.bytes(device.id()).concat(pads))));
+                        .ifPresent(pads ->
+                                keys.add(base64(WireCodec.bytes(device.id()).concat(pads))));
             }
         }
         return keys;

@@ -57,13 +57,13 @@ final class GroupRestoresCommand extends ApiCommand {
                     "Record the tags that its UNCONFIRMED devices have said. Read them first: a tag decides whose settings a device gets.")
     private boolean recordsTags;
 
-    @Mixin private Confirmation confirmation = new Confirmation();
+    @Mixin private ConfirmationOptions confirmation = new ConfirmationOptions();
 
     @Override
-    int run(ClusterClient cluster, Output output) throws InterruptedException {
+    int run(ClusterClient cluster, CommandOutput output) throws InterruptedException {
         if (job == null) {
             if (waits || cancel || recordsTags) {
-                throw new Problem(
+                throw new CliException(
                         ExitCode.USAGE, "Which job is meant?", "See: holdfast group restores");
             }
             return list(cluster.read(NodeApi::groupRestores), output);
@@ -75,12 +75,12 @@ final class GroupRestoresCommand extends ApiCommand {
                         () -> cluster.read(NodeApi::groupRestores).stream().map(GroupRestore::id));
         if (recordsTags) {
             if (waits || cancel) {
-                throw new Problem(
+                throw new CliException(
                         ExitCode.USAGE,
                         "--record-tags goes with neither --wait nor --cancel.",
                         "Give one after the other.");
             }
-            return SaidTags.record(
+            return DeviceTagRecorder.record(
                     cluster, cluster.read(api -> api.groupRestore(id)), confirmation, output);
         }
         if (cancel) {
@@ -96,13 +96,13 @@ final class GroupRestoresCommand extends ApiCommand {
         return waits ? exit : ExitCode.DONE;
     }
 
-    private static int list(List<GroupRestore> jobs, Output output) {
-        Text.Table table =
-                new Text.Table("JOB", "PREPARED", "BY", "FROM", "TO", "STATE", "DEVICES");
+    private static int list(List<GroupRestore> jobs, CommandOutput output) {
+        CliFormat.Table table =
+                new CliFormat.Table("JOB", "PREPARED", "BY", "FROM", "TO", "STATE", "DEVICES");
         for (GroupRestore job : jobs) {
             table.row(
                     job.id().toString(),
-                    Text.time(job.prepared()),
+                    CliFormat.time(job.prepared()),
                     job.by(),
                     job.referenceGroup(),
                     job.to(),
@@ -122,14 +122,14 @@ final class GroupRestoresCommand extends ApiCommand {
      *
      * @throws ApiException UNKNOWN when no node that leads could tell for a minute
      */
-    static GroupRestore await(ClusterClient cluster, UUID id, Output output)
+    static GroupRestore await(ClusterClient cluster, UUID id, CommandOutput output)
             throws InterruptedException {
         String later = "Look: holdfast group restores " + id;
         long began = System.nanoTime();
         long heard = began;
-        try (Output.Progress progress = output.progress();
-                Jobs.Farewell _ =
-                        new Jobs.Farewell(
+        try (CommandOutput.Progress progress = output.progress();
+                JobCommandSupport.InterruptNotice _ =
+                        new JobCommandSupport.InterruptNotice(
                                 progress,
                                 "The group restore goes on without this command. " + later)) {
             while (true) {
@@ -160,7 +160,7 @@ final class GroupRestoresCommand extends ApiCommand {
                                     + " is not known: no active site tells of it.",
                             "It goes on when one is active, also after a failover. " + later);
                 }
-                Jobs.pause(began);
+                JobCommandSupport.pause(began);
             }
         }
     }
@@ -170,13 +170,14 @@ final class GroupRestoresCommand extends ApiCommand {
      *
      * @param all whether every device is listed, however many they are
      */
-    static int show(GroupRestore job, boolean all, Output output) {
+    static int show(GroupRestore job, boolean all, CommandOutput output) {
         List<GroupDevice> listed =
                 job.devices().stream()
                         .filter(device -> all || job.size() <= FEW || !device.result().isGood())
                         .sorted(Comparator.comparing(GroupDevice::result))
                         .toList();
-        Text.Table table = new Text.Table("DEVICE", "RESULT", "REFERENCE", ">TRIES", "TAG", "WHY");
+        CliFormat.Table table =
+                new CliFormat.Table("DEVICE", "RESULT", "REFERENCE", ">TRIES", "TAG", "WHY");
         listed.forEach(device ->
                 table.row(
                         device.name(),
@@ -200,7 +201,7 @@ final class GroupRestoresCommand extends ApiCommand {
                         Collectors.groupingBy(
                                 GroupDevice::reference, TreeMap::new, Collectors.counting()))
                 .forEach((reference, count) ->
-                        text.append("  as " + reference + ": " + Text.count(count) + "\n"));
+                        text.append("  as " + reference + ": " + CliFormat.count(count) + "\n"));
         if (listed.size() < job.size()) {
             text.append("Each device: holdfast group restores ").append(job.id()).append('\n');
         }

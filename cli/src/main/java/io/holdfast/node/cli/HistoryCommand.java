@@ -38,29 +38,31 @@ final class HistoryCommand extends ApiCommand {
     private boolean stores;
 
     @Override
-    int run(ClusterClient cluster, Output output) {
+    int run(ClusterClient cluster, CommandOutput output) {
         if (stores) {
             if (client != null) {
-                throw new Problem(
+                throw new CliException(
                         ExitCode.USAGE,
                         "A store is not of one client.",
                         "Give --stores or --client.");
             }
             List<StoreForecast> all = cluster.read(api -> api.storeForecasts());
-            Text.Table table = new Text.Table("SITE", "STORE", ">USED", ">FREE", "FORECAST");
+            CliFormat.Table table =
+                    new CliFormat.Table("SITE", "STORE", ">USED", ">FREE", "FORECAST");
             all.forEach(s ->
                     table.row(
                             s.site(),
                             s.endpoint(),
-                            Text.bytes(s.usedBytes()),
-                            Text.bytes(s.freeBytes()),
+                            CliFormat.bytes(s.usedBytes()),
+                            CliFormat.bytes(s.freeBytes()),
                             s.sentence()));
             output.result(all, table.toString());
             return ExitCode.DONE;
         }
         HistoryView history = cluster.read(api -> api.history(new HistoryApi.Period(client, days)));
         if (history.unknown() != null) {
-            throw new Problem(ExitCode.FAILED, history.unknown() + ".", "See: holdfast status");
+            throw new CliException(
+                    ExitCode.FAILED, history.unknown() + ".", "See: holdfast status");
         }
         output.result(
                 history,
@@ -74,23 +76,23 @@ final class HistoryCommand extends ApiCommand {
     private String summary(Outcomes all) {
         return "Of %s backups in %d days, %s were good (%s), %s of them at both sites."
                 .formatted(
-                        Text.count(all.due()),
+                        CliFormat.count(all.due()),
                         days,
-                        Text.count(all.good()),
+                        CliFormat.count(all.good()),
                         all.percent(),
-                        Text.count(all.atBoth()));
+                        CliFormat.count(all.atBoth()));
     }
 
     private static String byClient(HistoryView history) {
-        Text.Table table = table("CLIENT", ">SIZE", ">POINTS", "LAST DAYS");
+        CliFormat.Table table = table("CLIENT", ">SIZE", ">POINTS", "LAST DAYS");
         for (HistoryView.Client c : history.clients()) {
             String strip = c.strip().substring(Math.max(0, c.strip().length() - STRIP));
             table.row(
                     cells(
                             c.name(),
                             c.total(),
-                            Text.bytes(c.sizeBytes()),
-                            Text.count(c.points()),
+                            CliFormat.bytes(c.sizeBytes()),
+                            CliFormat.count(c.points()),
                             strip.replace('b', '#')
                                     .replace('l', '+')
                                     .replace('f', 'F')
@@ -102,7 +104,7 @@ final class HistoryCommand extends ApiCommand {
     }
 
     private static String byDay(HistoryView history) {
-        Text.Table table = table("DAY (UTC)", ">AT BOTH", ">WARNED");
+        CliFormat.Table table = table("DAY (UTC)", ">AT BOTH", ">WARNED");
         history.days().stream()
                 .dropWhile(day -> day.outcomes().due() == 0)
                 .forEach(day ->
@@ -110,13 +112,13 @@ final class HistoryCommand extends ApiCommand {
                                 cells(
                                         day.date(),
                                         day.outcomes(),
-                                        Text.count(day.outcomes().atBoth()),
-                                        Text.count(day.outcomes().warned()))));
+                                        CliFormat.count(day.outcomes().atBoth()),
+                                        CliFormat.count(day.outcomes().warned()))));
         return table.toString();
     }
 
-    private static Text.Table table(String first, String... more) {
-        return new Text.Table(
+    private static CliFormat.Table table(String first, String... more) {
+        return new CliFormat.Table(
                 Stream.concat(
                                 Stream.of(
                                         first,
@@ -134,12 +136,12 @@ final class HistoryCommand extends ApiCommand {
         return Stream.concat(
                         Stream.of(
                                 first,
-                                Text.count(o.good()),
-                                Text.count(o.failed()),
-                                Text.count(o.missed()),
-                                Text.count(o.cancelled()),
+                                CliFormat.count(o.good()),
+                                CliFormat.count(o.failed()),
+                                CliFormat.count(o.missed()),
+                                CliFormat.count(o.cancelled()),
                                 o.percent(),
-                                Text.bytes(o.storedBytes())),
+                                CliFormat.bytes(o.storedBytes())),
                         Stream.of(more))
                 .toArray(String[]::new);
     }

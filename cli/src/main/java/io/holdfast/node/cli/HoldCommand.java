@@ -16,7 +16,11 @@ import picocli.CommandLine.Parameters;
 @Command(
         name = "hold",
         description = {"Legal holds: what a hold names expires neither by its policy nor by name."},
-        subcommands = {HoldCommand.Add.class, HoldCommand.Release.class, HoldCommand.Listing.class},
+        subcommands = {
+            HoldCommand.Add.class,
+            HoldCommand.ReleaseHold.class,
+            HoldCommand.Listing.class
+        },
         footer = {"", "Example: holdfast hold list"})
 final class HoldCommand {
     /** Begins a hold. */
@@ -26,7 +30,7 @@ final class HoldCommand {
             footer = {"", "Example: holdfast hold add --client crit --reason 'case 4711'"})
     static final class Add extends ApiCommand {
         @ArgGroup(multiplicity = "1")
-        private What what = new What();
+        private Target what = new Target();
 
         @Option(
                 names = "--reason",
@@ -36,7 +40,7 @@ final class HoldCommand {
         private String reason = "";
 
         /** A piece or a client. */
-        static final class What {
+        static final class Target {
             @Option(
                     names = "--piece",
                     required = true,
@@ -53,8 +57,8 @@ final class HoldCommand {
         }
 
         @Override
-        int run(ClusterClient cluster, Output output) {
-            UUID id = Jobs.newId();
+        int run(ClusterClient cluster, CommandOutput output) {
+            UUID id = JobCommandSupport.newId();
             Saved<HoldView> saved =
                     cluster.write(api ->
                             api.hold(
@@ -82,14 +86,14 @@ final class HoldCommand {
                 "Example: holdfast hold release 0192f3c4-5e6f-7a8b-9c0d-1e2f3a4b5c6d --reason"
                         + " closed"
             })
-    static final class Release extends ApiCommand {
+    static final class ReleaseHold extends ApiCommand {
         @Parameters(index = "0", paramLabel = "HOLD", description = "See: holdfast hold list.")
         private @Nullable ShortId hold;
 
-        @Mixin private Confirmation confirmation = new Confirmation();
+        @Mixin private ConfirmationOptions confirmation = new ConfirmationOptions();
 
         @Override
-        int run(ClusterClient cluster, Output output) {
+        int run(ClusterClient cluster, CommandOutput output) {
             UUID id =
                     java.util.Objects.requireNonNull(hold)
                             .among(
@@ -121,7 +125,7 @@ final class HoldCommand {
             footer = {"", "Example: holdfast hold list --json"})
     static final class Listing extends ApiCommand {
         @Override
-        int run(ClusterClient cluster, Output output) {
+        int run(ClusterClient cluster, CommandOutput output) {
             List<HoldView> holds = cluster.read(api -> api.holds());
             output.result(holds, holds.isEmpty() ? "Nothing is held." : show(holds));
             return ExitCode.DONE;
@@ -129,7 +133,8 @@ final class HoldCommand {
     }
 
     private static String show(List<HoldView> holds) {
-        Text.Table table = new Text.Table("HOLD", "NAMES", "SINCE", "UNTIL", "BY", "REASON");
+        CliFormat.Table table =
+                new CliFormat.Table("HOLD", "NAMES", "SINCE", "UNTIL", "BY", "REASON");
         for (HoldView hold : holds) {
             table.row(
                     hold.id().toString(),
@@ -139,8 +144,8 @@ final class HoldCommand {
                                     + (hold.clientName() != null
                                             ? hold.clientName()
                                             : String.valueOf(hold.client())),
-                    Text.time(hold.since()),
-                    hold.until() == null ? "" : Text.time(hold.until()),
+                    CliFormat.time(hold.since()),
+                    hold.until() == null ? "" : CliFormat.time(hold.until()),
                     hold.who(),
                     hold.reason());
         }

@@ -1,7 +1,7 @@
 package io.holdfast.node.cli;
 
 import com.fasterxml.jackson.core.JacksonException;
-import io.holdfast.common.FileAccess;
+import io.holdfast.common.FileAccessCheck;
 import io.holdfast.common.TerminalText;
 import io.holdfast.common.config.ConfigException;
 import io.holdfast.node.api.ApiException;
@@ -63,10 +63,10 @@ public final class HoldfastCommand implements Runnable {
                     ClientCommand.class,
                     BootstrapCommand.class,
                     MethodCommand.class,
-                    RecordCommands.Groups.class,
-                    RecordCommands.Schedules.class,
-                    RecordCommands.Devices.class,
-                    RecordCommands.Catalogs.class,
+                    ResourceCommands.Groups.class,
+                    ResourceCommands.Schedules.class,
+                    ResourceCommands.Devices.class,
+                    ResourceCommands.Catalogs.class,
                     AlertCommand.class,
                     ExportCommand.class,
                     ApplyCommand.class,
@@ -96,7 +96,7 @@ public final class HoldfastCommand implements Runnable {
                     FailoverCommand.class,
                     SwitchoverCommand.class,
                     AutoFailoverCommand.class,
-                    RecordCommands.Contacts.class,
+                    ResourceCommands.Contacts.class,
                     AckPolicyCommand.class,
                     ReadmitCommand.class,
                     RecoveryCommands.Recover.class,
@@ -107,7 +107,7 @@ public final class HoldfastCommand implements Runnable {
                     StorageCommand.class,
                     VerifyCommand.class,
                     RetentionCommand.class,
-                    RecordCommands.Policies.class,
+                    ResourceCommands.Policies.class,
                     ExpireCommand.class,
                     HoldCommand.class,
                     UndeleteCommand.class,
@@ -251,7 +251,7 @@ public final class HoldfastCommand implements Runnable {
         } else {
             addAll(line, words.length == 0 ? "" : words[0]);
         }
-        RecordCommands.addTo(line);
+        ResourceCommands.addTo(line);
         BootstrapCommand.addFields(line);
         line.registerConverter(ShortId.class, ShortId::parse);
 
@@ -269,7 +269,7 @@ public final class HoldfastCommand implements Runnable {
 
     private static void addAll(CommandLine line, String asked) {
         List<Object> commands = new ArrayList<>(COMMANDS);
-        for (CommandContribution contribution : ServiceLoader.load(CommandContribution.class)) {
+        for (CommandProvider contribution : ServiceLoader.load(CommandProvider.class)) {
             commands.addAll(contribution.commands());
         }
         for (Object command : commands) {
@@ -425,7 +425,7 @@ public final class HoldfastCommand implements Runnable {
                     case NOT_FOUND, UNAVAILABLE, FAILED -> ExitCode.FAILED;
                 };
             }
-            case Problem problem -> {
+            case CliException problem -> {
                 ApiException.Kind kind =
                         switch (problem.exitCode()) {
                             case ExitCode.USAGE -> ApiException.Kind.USAGE;
@@ -459,8 +459,8 @@ public final class HoldfastCommand implements Runnable {
                 yield ExitCode.FAILED;
             }
             case AccessDeniedException denied -> {
-                String why = FileAccess.explain(denied);
-                boolean named = FileAccess.denied(Path.of(denied.getFile())).isPresent();
+                String why = FileAccessCheck.explain(denied);
+                boolean named = FileAccessCheck.denied(Path.of(denied.getFile())).isPresent();
                 tell(named ? usageView(why) : failedView(why), out, err, json);
                 yield named ? ExitCode.USAGE : ExitCode.FAILED;
             }

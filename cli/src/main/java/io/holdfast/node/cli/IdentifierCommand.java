@@ -1,13 +1,13 @@
 package io.holdfast.node.cli;
 
-import io.holdfast.common.FileAccess;
-import io.holdfast.modeswitch.Placement;
-import io.holdfast.modeswitch.Resolution;
-import io.holdfast.modeswitch.ResolveTable;
-import io.holdfast.modeswitch.Resolver;
+import io.holdfast.common.FileAccessCheck;
+import io.holdfast.modeswitch.AddressMap;
+import io.holdfast.modeswitch.AddressResolution;
+import io.holdfast.modeswitch.AddressResolver;
+import io.holdfast.modeswitch.EndpointPlacement;
 import io.holdfast.node.api.IdentifierView;
 import io.holdfast.node.api.ResourceView;
-import io.holdfast.node.init.SeedFile;
+import io.holdfast.node.init.ResourceSeedFile;
 import io.holdfast.standard.Endpoint;
 import io.holdfast.standard.FormatException;
 import io.holdfast.standard.Identifier;
@@ -92,7 +92,7 @@ final class IdentifierCommand {
             value.put("params", params);
             value.put("location", id.location());
             value.put("canonical", id.toString());
-            new Output(spec.commandLine().getOut(), spec.commandLine().getErr(), json)
+            new CommandOutput(spec.commandLine().getOut(), spec.commandLine().getErr(), json)
                     .result(value, show.toString());
             return ExitCode.DONE;
         }
@@ -131,8 +131,8 @@ final class IdentifierCommand {
                 description = "Work offline from these rows.")
         private @Nullable Path rows;
 
-        private Output output() {
-            return new Output(
+        private CommandOutput output() {
+            return new CommandOutput(
                     spec.commandLine().getOut(), spec.commandLine().getErr(), options.json());
         }
 
@@ -167,24 +167,24 @@ final class IdentifierCommand {
             return view.physical() != null ? ExitCode.DONE : ExitCode.REFUSED;
         }
 
-        private static ResolveTable online(ClusterClient cluster) {
-            return ResolveTable.of(
+        private static AddressMap online(ClusterClient cluster) {
+            return AddressMap.of(
                     cluster.read(api -> api.resources(null)).stream()
                             .map(ResourceView::toResource)
                             .toList());
         }
 
-        private static ResolveTable offline(Path file) throws IOException {
-            FileAccess.requireReadable(file);
+        private static AddressMap offline(Path file) throws IOException {
+            FileAccessCheck.requireReadable(file);
             if (!Files.isRegularFile(file)) {
-                throw new Problem(
+                throw new CliException(
                         ExitCode.USAGE,
                         "There is no file of rows " + file + ".",
                         "Each line: LOCAL[:port] REMOTE[:port].");
             }
             if (TextFiles.decode(Files.readAllBytes(file)).stripLeading().startsWith("{")) {
-                List<Resource> resources = SeedFile.read(file);
-                return ResolveTable.of(resources);
+                List<Resource> resources = ResourceSeedFile.read(file);
+                return AddressMap.of(resources);
             }
             List<ReplicationResource> parsed = new ArrayList<>();
             int number = 0;
@@ -204,19 +204,20 @@ final class IdentifierCommand {
                             new ReplicationResource(
                                     Endpoint.parse(words[0]), Endpoint.parse(words[1])));
                 } catch (FormatException e) {
-                    throw new Problem(
+                    throw new CliException(
                             ExitCode.USAGE,
                             file + ":" + number + ": " + e.getMessage(),
                             "Correct that line.");
                 }
             }
-            return new ResolveTable(parsed, List.of());
+            return new AddressMap(parsed, List.of());
         }
 
         private static IdentifierView resolve(
-                Identifier identifier, String site, ResolveTable table) {
-            return switch (Resolver.resolve(identifier, Placement.at(Site.ofWord(site)), table)) {
-                case Resolution.Resolved(var physical, var rewrites) ->
+                Identifier identifier, String site, AddressMap table) {
+            return switch (AddressResolver.resolve(
+                    identifier, EndpointPlacement.at(Site.ofWord(site)), table)) {
+                case AddressResolution.Resolved(var physical, var rewrites) ->
                         new IdentifierView(
                                 identifier.toString(),
                                 physical.toString(),
@@ -226,7 +227,7 @@ final class IdentifierCommand {
                                                 new IdentifierView.Rewrite(
                                                         r.place(), r.from(), r.to(), r.rule()))
                                         .toList());
-                case Resolution.Refused(var address, var message) ->
+                case AddressResolution.Refused(var address, var message) ->
                         new IdentifierView(identifier.toString(), null, message, List.of());
             };
         }

@@ -1,9 +1,9 @@
 package io.holdfast.node.cli;
 
-import io.holdfast.node.init.ClusterFiles;
+import io.holdfast.node.init.AccountToken;
+import io.holdfast.node.init.ClusterFolderLayout;
 import io.holdfast.node.init.ClusterInit;
 import io.holdfast.node.init.ClusterPlan;
-import io.holdfast.node.init.Pass;
 import io.holdfast.standard.Mbr;
 import io.holdfast.standard.NodeAddress;
 import io.holdfast.standard.Site;
@@ -127,7 +127,7 @@ final class InitCommand implements Callable<Integer> {
     static void requireHosts(String option, List<String> hosts, String portOption) {
         for (String host : hosts) {
             if (host.matches("[^:]*:[0-9]+|\\[.*\\]:[0-9]+")) {
-                throw new Problem(
+                throw new CliException(
                         ExitCode.USAGE,
                         option + " takes a host without a port, and " + host + " has one.",
                         portOption.isEmpty()
@@ -143,7 +143,7 @@ final class InitCommand implements Callable<Integer> {
     public Integer call() throws Exception {
         boolean example = local.isEmpty();
         if (example && !dr.isEmpty()) {
-            throw new Problem(
+            throw new CliException(
                     ExitCode.USAGE,
                     "--dr names hosts, and --local does not: site local has none.",
                     "Name both sites' hosts; or neither, for a cluster on this machine alone.");
@@ -152,7 +152,7 @@ final class InitCommand implements Callable<Integer> {
             profile = !example && dr.isEmpty() ? Mbr.ONE_SITE : "p2-small";
         }
         if (!example && dr.isEmpty() && !profile.equals(Mbr.ONE_SITE)) {
-            throw new Problem(
+            throw new CliException(
                     ExitCode.USAGE,
                     "--local names hosts, and --dr does not: site DR has none.",
                     "Name its hosts; or leave --profile out, to begin with one site.");
@@ -179,7 +179,7 @@ final class InitCommand implements Callable<Integer> {
                                         ? ClusterPlan.exampleHosts(profile, Site.WITNESS).stream()
                                                 .findFirst()
                                         : Optional.empty());
-        char[] passphrase = Passphrases.read(passphraseFile, true);
+        char[] passphrase = PassphraseReader.read(passphraseFile, true);
         if (passphraseFile != null
                 && TextFiles.encodingWarning("", Files.readAllBytes(passphraseFile)).isPresent()) {
             spec.commandLine()
@@ -189,14 +189,14 @@ final class InitCommand implements Callable<Integer> {
                                     + " is not UTF-8 and was read as Windows-1252 (Western European). Keep this file until 'holdfast key check' has accepted the typed passphrase.");
         }
         ClusterInit init = new ClusterInit(InstantSource.system(), new SecureRandom());
-        Pass first = init.inviteFirstUser();
+        AccountToken first = init.inviteFirstUser();
         Mbr mbr;
         try {
             mbr = init.create(folder, plan, operator, passphrase);
         } finally {
             Arrays.fill(passphrase, '\0');
         }
-        Path context = ClusterFiles.context(folder).toAbsolutePath().normalize();
+        Path context = ClusterFolderLayout.context(folder).toAbsolutePath().normalize();
         Map<String, Object> result = new LinkedHashMap<>();
         result.put("cluster", mbr.cluster());
         result.put("name", mbr.name());
@@ -210,7 +210,7 @@ final class InitCommand implements Callable<Integer> {
         StringBuilder text = new StringBuilder();
         text.append("Cluster ").append(mbr.name()).append(' ').append(mbr.cluster());
         text.append(" is written to ").append(folder).append("\n\n");
-        Text.Table table = new Text.Table("NODE", "SITE", "ADDRESS", "START WITH");
+        CliFormat.Table table = new CliFormat.Table("NODE", "SITE", "ADDRESS", "START WITH");
         for (Site site : Site.values()) {
             for (NodeAddress node : mbr.nodes(site)) {
                 Path config = folder.resolve("nodes").resolve(node.id()).resolve("node.yml");
@@ -235,7 +235,7 @@ final class InitCommand implements Callable<Integer> {
                                 ClusterInit.FIRST_LINK.toHours(),
                                 link));
         text.append("\nThen: export HOLDFAST_CONTEXT=").append(context);
-        text.append("\nTake away:    ").append(ClusterFiles.rootAuthority(folder));
+        text.append("\nTake away:    ").append(ClusterFolderLayout.rootAuthority(folder));
         text.append(", to a safe place, and delete it here: no daily work needs it.");
         text.append(
                 "\n"
@@ -244,7 +244,7 @@ final class InitCommand implements Callable<Integer> {
         text.append("Keep apart:   a copy of ")
                 .append(folder.resolve("mbr.json"))
                 .append(". With the passphrase and one store it brings all back.\n");
-        new Output(spec.commandLine().getOut(), spec.commandLine().getErr(), json)
+        new CommandOutput(spec.commandLine().getOut(), spec.commandLine().getErr(), json)
                 .result(result, text.toString());
         return ExitCode.DONE;
     }

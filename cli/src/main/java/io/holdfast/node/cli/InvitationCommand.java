@@ -3,7 +3,7 @@ package io.holdfast.node.cli;
 import io.holdfast.node.api.ResourceView;
 import io.holdfast.node.init.Invitation;
 import io.holdfast.standard.Resource;
-import io.holdfast.transport.tls.Revocations;
+import io.holdfast.transport.tls.RevocationLookup;
 import java.time.Instant;
 import java.time.InstantSource;
 import java.util.List;
@@ -30,8 +30,8 @@ final class InvitationCommand {
         private record Shown(String invitation, String by, String until, String state) {}
 
         @Override
-        int run(ClusterClient cluster, Output output) {
-            Revocations revocations = Revoking.known(cluster);
+        int run(ClusterClient cluster, CommandOutput output) {
+            RevocationLookup revocations = RevokeSupport.known(cluster);
             Instant now = InstantSource.system().instant();
             List<Shown> shown =
                     all(cluster).stream()
@@ -45,7 +45,7 @@ final class InvitationCommand {
                                                     ? "taken, not finished"
                                                     : i.ended(now, revocations).orElse("open")))
                             .toList();
-            Text.Table table = new Text.Table("INVITATION", "BY", "UNTIL", "STATE");
+            CliFormat.Table table = new CliFormat.Table("INVITATION", "BY", "UNTIL", "STATE");
             shown.forEach(s -> table.row(s.invitation(), s.by(), s.until(), s.state()));
             output.result(shown, table.isEmpty() ? "Nobody is waited for." : table.toString());
             return ExitCode.DONE;
@@ -65,13 +65,13 @@ final class InvitationCommand {
         private String name = "";
 
         @Override
-        int run(ClusterClient cluster, Output output) {
+        int run(ClusterClient cluster, CommandOutput output) {
             ResourceView found =
                     all(cluster).stream()
                             .filter(r -> r.name().equals(name))
                             .findFirst()
                             .orElseThrow(() ->
-                                    new Problem(
+                                    new CliException(
                                             ExitCode.FAILED,
                                             "There is no invitation " + name + ".",
                                             "If it was used, revoke who has joined. See: holdfast invitation list."));

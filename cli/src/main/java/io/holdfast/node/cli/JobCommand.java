@@ -75,11 +75,11 @@ final class JobCommand {
         private @Nullable Path passphraseFile;
 
         @Override
-        int run(ClusterClient cluster, Output output) throws IOException {
+        int run(ClusterClient cluster, CommandOutput output) throws IOException {
             Identifier input = Identifier.parse(from);
             Identifier target = Identifier.parse(to);
             if (!input.method().equals("READ") || !target.method().equals("WRITE")) {
-                throw new Problem(
+                throw new CliException(
                         ExitCode.USAGE,
                         "A job reads its input and writes its output; this one would "
                                 + input.method()
@@ -88,17 +88,17 @@ final class JobCommand {
                                 + ".",
                         "Expected HOST:PORT?READ...?LOCATION and HOST:PORT?WRITE...?LOCATION.");
             }
-            UUID id = Jobs.newId();
+            UUID id = JobCommandSupport.newId();
             Function<NodeApi, JobView> start =
                     input.param("piece").isPresent()
                             ? restore(cluster, input, target, id, output)
                             : backup(cluster, input, target, id);
-            JobView job = Jobs.start(cluster, id, start);
+            JobView job = JobCommandSupport.start(cluster, id, start);
             if (waits) {
-                job = Jobs.await(cluster, job, output);
+                job = JobCommandSupport.await(cluster, job, output);
             }
-            output.result(job, Jobs.show(job));
-            return Jobs.exitCode(job);
+            output.result(job, JobCommandSupport.show(job));
+            return JobCommandSupport.exitCode(job);
         }
 
         private Function<NodeApi, JobView> backup(
@@ -127,7 +127,7 @@ final class JobCommand {
                 String name = name(param);
                 if (!List.of("files", "snap", "source:").contains(name)
                         && !(name.equals("one-file-system") && client.rules().oneFileSystem())) {
-                    throw new Problem(
+                    throw new CliException(
                             ExitCode.USAGE,
                             "A backup of client "
                                     + client.name()
@@ -146,7 +146,7 @@ final class JobCommand {
                 return input.location();
             }
             if (!several.equals(client.parts())) {
-                throw new Problem(
+                throw new CliException(
                         ExitCode.FAILED,
                         "These are not the sources that client "
                                 + client.name()
@@ -166,17 +166,21 @@ final class JobCommand {
         }
 
         private Function<NodeApi, JobView> restore(
-                ClusterClient cluster, Identifier input, Identifier target, UUID id, Output output)
+                ClusterClient cluster,
+                Identifier input,
+                Identifier target,
+                UUID id,
+                CommandOutput output)
                 throws IOException {
             PieceView piece =
-                    PieceChoice.find(cluster, input.param("piece").orElseThrow(), null).piece();
+                    BackupSelector.find(cluster, input.param("piece").orElseThrow(), null).piece();
             requireKeptAt(piece, input);
             String client = clientAt(cluster, target.endpoint()).id().toString();
             Identifier place = Source.where(target);
             Optional<Source> named = Source.of(place);
             if (named.isEmpty()
                     && !place.params().stream().allMatch(p -> name(p).equals("files"))) {
-                throw new Problem(
+                throw new CliException(
                         ExitCode.USAGE,
                         "A restore of files would not follow the parameter '"
                                 + name(place.params().getLast())
@@ -187,7 +191,8 @@ final class JobCommand {
                     target.param("from")
                             .or(() -> named.flatMap(n -> folderOf(piece, n)))
                             .orElse(null);
-            String grant = PieceGrant.make(cluster, piece.piece(), client, passphraseFile, output);
+            String grant =
+                    ReadGrantIssuer.make(cluster, piece.piece(), client, passphraseFile, output);
             return api ->
                     api.startRestore(
                             new Requests.Restore(
@@ -207,7 +212,7 @@ final class JobCommand {
             if (Stream.of(piece.location().logical(), piece.location().physical())
                     .filter(Objects::nonNull)
                     .noneMatch(at -> Identifier.parse(at).endpoint().equals(input.endpoint()))) {
-                throw new Problem(
+                throw new CliException(
                         ExitCode.FAILED,
                         "Piece "
                                 + piece.piece()
@@ -246,7 +251,7 @@ final class JobCommand {
                     .filter(r -> ClientResource.of(r.toResource()).address().equals(address))
                     .findFirst()
                     .orElseThrow(() ->
-                            new Problem(
+                            new CliException(
                                     ExitCode.FAILED,
                                     "No client has its agent at " + address + ".",
                                     "Identifiers name the local site's addresses; see: holdfast"

@@ -39,23 +39,23 @@ final class JobsCommand extends ApiCommand {
     private boolean cancel;
 
     @Override
-    int run(ClusterClient cluster, Output output) {
+    int run(ClusterClient cluster, CommandOutput output) {
         if (id != null) {
             UUID one = id.job(cluster);
             JobView job =
                     cancel
                             ? cluster.write(api -> api.cancelJob(one))
                             : cluster.read(api -> api.job(one));
-            output.result(job, Jobs.show(job));
+            output.result(job, JobCommandSupport.show(job));
             return ExitCode.DONE;
         }
         if (cancel) {
-            throw new Problem(ExitCode.USAGE, "--cancel needs the id of a job.", "See: jobs.");
+            throw new CliException(ExitCode.USAGE, "--cancel needs the id of a job.", "See: jobs.");
         }
         List<JobView> jobs =
                 cluster.read(api -> api.jobs(new Requests.JobFilter(client, state, limit)));
-        Text.Table table =
-                new Text.Table(
+        CliFormat.Table table =
+                new CliFormat.Table(
                         "JOB", "KIND", "CLIENT", "STATE", "STARTED", ">TIME", ">READ", ">STORED",
                         "SAFETY", "RECORD");
         for (JobView job : jobs) {
@@ -64,12 +64,14 @@ final class JobsCommand extends ApiCommand {
                     job.id().toString(),
                     level == null ? job.kind() : job.kind() + "/" + level,
                     job.clientName(),
-                    job.state().name() + Jobs.green(job) + Jobs.successor(job),
-                    Text.time(job.started()),
-                    Text.seconds(job.progress().seconds()),
-                    Text.bytes(job.progress().bytesRead()),
-                    Text.bytes(job.progress().bytesStored()),
-                    Jobs.protection(job.protection()),
+                    job.state().name()
+                            + JobCommandSupport.green(job)
+                            + JobCommandSupport.successor(job),
+                    CliFormat.time(job.started()),
+                    CliFormat.seconds(job.progress().seconds()),
+                    CliFormat.bytes(job.progress().bytesRead()),
+                    CliFormat.bytes(job.progress().bytesStored()),
+                    JobCommandSupport.protection(job.protection()),
                     job.safety().level().name());
         }
         output.result(

@@ -1,12 +1,12 @@
 package io.holdfast.node.cli;
 
-import io.holdfast.agent.join.AgentJoin;
+import io.holdfast.agent.join.AgentJoinCommand;
 import io.holdfast.common.config.ConfigException;
 import io.holdfast.node.config.NodeConfig;
 import io.holdfast.node.init.MemberJoin;
-import io.holdfast.transport.join.Newcomer;
-import io.holdfast.transport.join.NotJoined;
-import io.holdfast.transport.join.Token;
+import io.holdfast.transport.join.JoinClient;
+import io.holdfast.transport.join.JoinException;
+import io.holdfast.transport.join.JoinToken;
 import io.holdfast.transport.tls.PeerIdentity;
 import java.io.IOException;
 import java.io.InputStream;
@@ -54,16 +54,16 @@ final class JoinCommand implements Callable<Integer> {
     @Option(names = "--json", description = "Print one JSON value on stdout.")
     private boolean json;
 
-    private Token token() throws IOException {
+    private JoinToken token() throws IOException {
         if (tokenFile != null) {
             try (InputStream in = Files.newInputStream(tokenFile)) {
-                return Token.read(in);
+                return JoinToken.read(in);
             }
         }
         if (Terminal.find().isPresent()) {
             spec.commandLine().getErr().append("Token: ").flush();
         }
-        return Token.read(System.in);
+        return JoinToken.read(System.in);
     }
 
     private Path dirOr(Path usual) {
@@ -72,25 +72,29 @@ final class JoinCommand implements Callable<Integer> {
 
     @Override
     public Integer call() throws IOException, ConfigException {
-        Output output = new Output(spec.commandLine().getOut(), spec.commandLine().getErr(), json);
-        Token token = token();
+        CommandOutput output =
+                new CommandOutput(spec.commandLine().getOut(), spec.commandLine().getErr(), json);
+        JoinToken token = token();
         try {
             if (token.role().equals(PeerIdentity.AGENT)) {
-                AgentJoin.Joined joined =
-                        AgentJoin.join(
-                                token, dirOr(AgentJoin.usualFolder()), !noStart, output::note);
+                AgentJoinCommand.Joined joined =
+                        AgentJoinCommand.join(
+                                token,
+                                dirOr(AgentJoinCommand.usualFolder()),
+                                !noStart,
+                                output::note);
                 output.result(joined.fields(), joined.text());
                 return joined.exitCode();
             }
             boolean isNode = token.role().equals(PeerIdentity.NODE);
             Path folder = dirOr(isNode ? SERVERS : CommonOptions.usualFolder());
-            Newcomer newcomer = new Newcomer(token, folder, output::note);
+            JoinClient client = new JoinClient(token, folder, output::note);
             MemberJoin join =
-                    new MemberJoin(newcomer.claim(), InstantSource.system(), new SecureRandom());
+                    new MemberJoin(client.claim(), InstantSource.system(), new SecureRandom());
             Path file = isNode ? join.node(folder) : join.operator(folder);
             String next =
                     isNode ? next(folder, NodeConfig.load(file)) : CommonOptions.howToUse(file);
-            newcomer.done().ifPresent(output::note);
+            client.done().ifPresent(output::note);
             output.result(
                     Map.of(token.role(), join.id(), isNode ? "config" : "context", file.toString()),
                     (isNode ? "Node " : "Operator ")
@@ -98,8 +102,8 @@ final class JoinCommand implements Callable<Integer> {
                             + " has joined, with keys that were made here.\n"
                             + next);
             return ExitCode.DONE;
-        } catch (NotJoined e) {
-            throw new Problem(e.exitCode(), String.valueOf(e.getMessage()), "");
+        } catch (JoinException e) {
+            throw new CliException(e.exitCode(), String.valueOf(e.getMessage()), "");
         }
     }
 

@@ -4,8 +4,8 @@ import io.holdfast.chunk.WrongPassphrase;
 import io.holdfast.node.api.ResourceView;
 import io.holdfast.node.api.Saved;
 import io.holdfast.node.init.ClusterInit;
+import io.holdfast.node.init.DomainEnrolmentKey;
 import io.holdfast.node.init.DomainSecret;
-import io.holdfast.node.init.DomainShare;
 import io.holdfast.standard.ClientResource;
 import io.holdfast.standard.DomainKeyResource;
 import io.holdfast.standard.Resource;
@@ -51,7 +51,7 @@ final class KeyCommand {
                 .filter(r -> r.name().equals(name))
                 .findFirst()
                 .orElseThrow(() ->
-                        new Problem(
+                        new CliException(
                                 ExitCode.FAILED,
                                 "There is no key " + name + ".",
                                 "See: holdfast key list."));
@@ -74,18 +74,20 @@ final class KeyCommand {
                                     .filter(c -> c.domainKey().equals(key.name()))
                                     .map(ClientResource::name)
                                     .toList(),
-                            DomainShare.load(cluster.context().identity(), domain).isPresent()));
+                            DomainEnrolmentKey.load(cluster.context().identity(), domain)
+                                    .isPresent()));
         }
         return shown;
     }
 
     private static String table(List<Shown> keys) {
-        Text.Table table = new Text.Table("KEY", "DEDUP DOMAIN", ">CLIENTS", "A NEW CLIENT NEEDS");
+        CliFormat.Table table =
+                new CliFormat.Table("KEY", "DEDUP DOMAIN", ">CLIENTS", "A NEW CLIENT NEEDS");
         keys.forEach(k ->
                 table.row(
                         k.name(),
                         k.domain().toString(),
-                        Text.count(k.clients().size()),
+                        CliFormat.count(k.clients().size()),
                         k.share() ? "nothing" : "the passphrase"));
         return table.toString();
     }
@@ -94,7 +96,7 @@ final class KeyCommand {
         try {
             return DomainSecret.open(key, passphrase);
         } catch (WrongPassphrase e) {
-            throw new Problem(
+            throw new CliException(
                     ExitCode.FAILED,
                     "The passphrase does not open key " + key.name() + "; nothing was changed.",
                     "Use the passphrase that init was given.");
@@ -105,10 +107,12 @@ final class KeyCommand {
     static Saved<ResourceView> make(ClusterClient cluster, String name, char[] passphrase)
             throws IOException {
         DomainKeyResource key =
-                DomainSecret.create(name, Jobs.newId(), passphrase, new SecureRandom());
-        ResourceView resource = ResourceView.of(key.toResource(Jobs.newId()), 0);
+                DomainSecret.create(
+                        name, JobCommandSupport.newId(), passphrase, new SecureRandom());
+        ResourceView resource = ResourceView.of(key.toResource(JobCommandSupport.newId()), 0);
         // First the share: one without its key harms nobody.
-        DomainShare.of(key.domain(), open(key, passphrase)).save(cluster.context().identity());
+        DomainEnrolmentKey.of(key.domain(), open(key, passphrase))
+                .save(cluster.context().identity());
         return cluster.write(api -> api.putResource(resource));
     }
 
@@ -121,8 +125,8 @@ final class KeyCommand {
         private @Nullable Path file;
 
         @Override
-        final int run(ClusterClient cluster, Output output) throws IOException {
-            char[] passphrase = Passphrases.read(file, false);
+        final int run(ClusterClient cluster, CommandOutput output) throws IOException {
+            char[] passphrase = PassphraseReader.read(file, false);
             try {
                 List<ResourceView> keys = all(cluster);
                 for (ResourceView key : keys) {
@@ -137,7 +141,7 @@ final class KeyCommand {
 
         /** @param keys names of all keys; the passphrase has opened each */
         abstract void run(
-                ClusterClient cluster, Output output, List<String> keys, char[] passphrase)
+                ClusterClient cluster, CommandOutput output, List<String> keys, char[] passphrase)
                 throws IOException;
     }
 
@@ -154,10 +158,10 @@ final class KeyCommand {
         private String name = "";
 
         @Override
-        void run(ClusterClient cluster, Output output, List<String> keys, char[] passphrase)
+        void run(ClusterClient cluster, CommandOutput output, List<String> keys, char[] passphrase)
                 throws IOException {
             if (keys.contains(name)) {
-                throw new Problem(
+                throw new CliException(
                         ExitCode.FAILED,
                         "There is a key " + name + " already; nothing was changed.",
                         "Choose another name.");
@@ -181,7 +185,7 @@ final class KeyCommand {
             footer = {"", "Example: holdfast key list --json"})
     static final class Listing extends ApiCommand {
         @Override
-        int run(ClusterClient cluster, Output output) throws IOException {
+        int run(ClusterClient cluster, CommandOutput output) throws IOException {
             List<Shown> keys = shown(cluster, all(cluster));
             output.result(keys, table(keys));
             return ExitCode.DONE;
@@ -198,7 +202,7 @@ final class KeyCommand {
         private String name = "";
 
         @Override
-        int run(ClusterClient cluster, Output output) throws IOException {
+        int run(ClusterClient cluster, CommandOutput output) throws IOException {
             Shown key = shown(cluster, List.of(named(cluster, name))).getFirst();
             String clients = key.clients().isEmpty() ? "none" : String.join(", ", key.clients());
             output.result(key, table(List.of(key)) + "\nClients: " + clients);
@@ -213,9 +217,10 @@ final class KeyCommand {
             footer = {"", "Example: holdfast key check --passphrase-file passphrase.txt"})
     static final class Check extends WithPassphrase {
         @Override
-        void run(ClusterClient cluster, Output output, List<String> keys, char[] passphrase) {
+        void run(
+                ClusterClient cluster, CommandOutput output, List<String> keys, char[] passphrase) {
             if (keys.isEmpty()) {
-                throw new Problem(
+                throw new CliException(
                         ExitCode.FAILED, "There is no key to try it on.", "See: holdfast status.");
             }
             output.result(keys, "The passphrase opens every key: " + String.join(", ", keys));
@@ -233,10 +238,10 @@ final class KeyCommand {
         private String name = "";
 
         @Override
-        int run(ClusterClient cluster, Output output) {
+        int run(ClusterClient cluster, CommandOutput output) {
             UUID id = named(cluster, name).id();
             if (name.equals(ClusterInit.DOMAIN_KEY)) {
-                throw new Problem(
+                throw new CliException(
                         ExitCode.REFUSED,
                         "Key " + name + " stays: every client that names no other gets it.",
                         "");

@@ -10,9 +10,9 @@ import picocli.CommandLine.Command;
         footer = {"", "Example: holdfast loss-ledger"})
 final class LossLedgerCommand extends ApiCommand {
     @Override
-    int run(ClusterClient cluster, Output output) {
+    int run(ClusterClient cluster, CommandOutput output) {
         LossLedgerView view = cluster.read(api -> api.lossLedger());
-        output.result(view, Failovers.show(view));
+        output.result(view, FailoverPrinter.show(view));
         return ExitCode.DONE;
     }
 }

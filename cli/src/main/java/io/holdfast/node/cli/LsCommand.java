@@ -24,7 +24,7 @@ import picocli.CommandLine.Parameters;
             "         holdfast ls 0192... -r --via other --passphrase-file passphrase.txt"
         })
 final class LsCommand extends ApiCommand {
-    @Parameters(index = "0", paramLabel = "PIECE", description = PieceChoice.HELP)
+    @Parameters(index = "0", paramLabel = "PIECE", description = BackupSelector.HELP)
     private String what = "";
 
     @Option(
@@ -59,15 +59,17 @@ final class LsCommand extends ApiCommand {
     private @Nullable Path passphraseFile;
 
     @Override
-    int run(ClusterClient cluster, Output output) throws Exception {
-        PieceChoice choice = PieceChoice.find(cluster, what, at);
+    int run(ClusterClient cluster, CommandOutput output) throws Exception {
+        BackupSelector choice = BackupSelector.find(cluster, what, at);
         UUID piece = choice.piece().piece();
         String path =
                 choice.path().isEmpty() || below.isEmpty()
                         ? choice.path() + below
                         : choice.path() + "/" + below;
         String grant =
-                via == null ? null : PieceGrant.make(cluster, piece, via, passphraseFile, output);
+                via == null
+                        ? null
+                        : ReadGrantIssuer.make(cluster, piece, via, passphraseFile, output);
         List<EntryView> entries =
                 cluster.read(
                         api -> api.ls(new Requests.Listing(piece, path, recursive, via, grant)));
@@ -75,21 +77,22 @@ final class LsCommand extends ApiCommand {
         if (entries.isEmpty()) {
             text.append(path.isEmpty() ? "The piece is empty." : "Nothing below " + path + ".");
         } else {
-            Text.Table table = new Text.Table("MODE", ">UID", ">GID", ">SIZE", "MODIFIED", "PATH");
+            CliFormat.Table table =
+                    new CliFormat.Table("MODE", ">UID", ">GID", ">SIZE", "MODIFIED", "PATH");
             for (EntryView e : entries) {
                 if (e.tellsOfMore()) {
                     continue;
                 }
                 table.row(
-                        Text.mode(
+                        CliFormat.mode(
                                 Objects.requireNonNullElse(e.blockDevice(), false)
                                         ? "block device"
                                         : e.type(),
                                 e.mode()),
                         Integer.toString(e.uid()),
                         Integer.toString(e.gid()),
-                        Text.count(e.size()),
-                        Text.time(Moment.of(e.mtimeMicros())),
+                        CliFormat.count(e.size()),
+                        CliFormat.time(Moment.of(e.mtimeMicros())),
                         e.linkTarget() == null ? e.path() : e.path() + " -> " + e.linkTarget());
             }
             text.append(table);

@@ -49,7 +49,8 @@ final class ManCommand implements Callable<Integer> {
 
     @Override
     public Integer call() throws IOException {
-        Output output = new Output(spec.commandLine().getOut(), spec.commandLine().getErr(), json);
+        CommandOutput output =
+                new CommandOutput(spec.commandLine().getOut(), spec.commandLine().getErr(), json);
         Map<String, CommandLine> all = new LinkedHashMap<>();
         CommandLine root = HoldfastCommand.line();
         collect("holdfast", root, all);
@@ -70,7 +71,7 @@ final class ManCommand implements Callable<Integer> {
         String asked = name.startsWith("holdfast") ? name : "holdfast-" + name;
         CommandLine command = all.get(asked);
         if (command == null) {
-            throw new Problem(
+            throw new CliException(
                     ExitCode.USAGE,
                     "There is no command " + String.join(" ", words) + ".",
                     "See: holdfast --help.");

@@ -1,9 +1,9 @@
 package io.holdfast.node.cli;
 
 import com.fasterxml.jackson.annotation.JsonUnwrapped;
-import io.holdfast.agent.packages.Rollout;
-import io.holdfast.agent.packages.Trust;
+import io.holdfast.agent.packages.MethodRollout;
 import io.holdfast.agent.packages.VendorKeys;
+import io.holdfast.agent.packages.VendorTrust;
 import io.holdfast.node.api.ApiException;
 import io.holdfast.node.api.MethodApi;
 import io.holdfast.node.api.MethodApi.Check;
@@ -35,13 +35,13 @@ import picocli.CommandLine.Parameters;
         subcommands = {
             MethodCommand.Listing.class,
             MethodCommand.Show.class,
-            MethodChanges.Add.class,
-            MethodChanges.RollOut.class,
-            MethodChanges.RollBack.class,
-            MethodChanges.Remove.class,
+            MethodEditCommands.Add.class,
+            MethodEditCommands.RollOut.class,
+            MethodEditCommands.RollBack.class,
+            MethodEditCommands.Remove.class,
             MethodCommand.Push.class,
-            VendorCommands.Trusting.class,
-            VendorCommands.Distrusting.class,
+            VendorCommands.Trust.class,
+            VendorCommands.Distrust.class,
             VendorCommands.Keygen.class,
             VendorCommands.Sign.class
         },
@@ -51,7 +51,7 @@ final class MethodCommand {
     private record Reports(List<MethodApi.Repository> answers, List<String> silent) {
         static Reports of(MethodRepository repository, @Nullable String method) {
             Reports reports = new Reports(new ArrayList<>(), new ArrayList<>());
-            for (ClusterClient.Seen node : repository.nodes()) {
+            for (ClusterClient.NodeHealth node : repository.nodes()) {
                 try {
                     if (node.answered()) {
                         reports.answers.add(node.api().methods(method));
@@ -67,7 +67,7 @@ final class MethodCommand {
             return reports;
         }
 
-        List<String> nodes(Rollout.Item item, boolean have) {
+        List<String> nodes(MethodRollout.Item item, boolean have) {
             return answers.stream()
                     .filter(node -> node.packages().contains(item.sha256()) == have)
                     .map(MethodApi.Repository::node)
@@ -105,13 +105,13 @@ final class MethodCommand {
             List<String> versions,
             List<String> withdrawn,
             List<String> problems) {
-        static Shown of(Rollout rollout, List<String> problems) {
+        static Shown of(MethodRollout rollout, List<String> problems) {
             return new Shown(
                     rollout.name(),
                     rollout.plan(),
                     rollout.current().map(Release::toString).orElse(null),
                     rollout.next().map(stage -> stage.version().toString()).orElse(null),
-                    rollout.next().map(Rollout.Stage::percent).orElse(null),
+                    rollout.next().map(MethodRollout.Stage::percent).orElse(null),
                     rollout.versions().stream().map(Release::toString).toList(),
                     rollout.withdrawn().stream().map(Release::toString).toList(),
                     problems);
@@ -119,12 +119,12 @@ final class MethodCommand {
 
         private static Shown of(
                 MethodRepository.Entry entry, MethodRepository repository, Reports reports) {
-            Rollout rollout = (Rollout) entry.statement();
+            MethodRollout rollout = (MethodRollout) entry.statement();
             Set<String> problems = new LinkedHashSet<>();
             if (entry.signer().isEmpty()) {
                 problems.add("agents refuse it until it is added again: " + entry.problem());
             }
-            for (Rollout.Item item : rollout.packages()) {
+            for (MethodRollout.Item item : rollout.packages()) {
                 if (repository.keys(item.vendor()).isEmpty()) {
                     problems.add("vendor " + item.vendor() + " is not trusted");
                 }
@@ -150,7 +150,7 @@ final class MethodCommand {
 
     /** A vendor, as commands print it with {@code --json}. */
     record Vendor(String vendor, List<String> fingerprints, @Nullable String problem) {
-        static Vendor of(Trust trust, @Nullable String problem) {
+        static Vendor of(VendorTrust trust, @Nullable String problem) {
             return new Vendor(
                     trust.name(),
                     trust.keys().stream().map(VendorKeys::fingerprint).toList(),
@@ -171,7 +171,7 @@ final class MethodCommand {
                 List<String> silentNodes) {}
 
         @Override
-        int run(ClusterClient cluster, Output output) {
+        int run(ClusterClient cluster, CommandOutput output) {
             MethodRepository repository = new MethodRepository(cluster);
             Reports reports = Reports.of(repository, null);
             All all =
@@ -187,16 +187,16 @@ final class MethodCommand {
                             repository.entries(Resource.Type.VENDOR).stream()
                                     .map(e ->
                                             Vendor.of(
-                                                    (Trust) e.statement(),
+                                                    (VendorTrust) e.statement(),
                                                     e.signer().isPresent() ? null : e.problem()))
                                     .filter(vendor -> !vendor.fingerprints().isEmpty())
                                     .toList(),
                             reports.silent());
-            Text.Table methods = new Text.Table("METHOD", "HANDED OUT", "VERSIONS");
+            CliFormat.Table methods = new CliFormat.Table("METHOD", "HANDED OUT", "VERSIONS");
             all.methods()
                     .forEach(m ->
                             methods.row(m.method(), m.plan(), String.join(", ", m.versions())));
-            Text.Table vendors = new Text.Table("VENDOR", "KEY", "");
+            CliFormat.Table vendors = new CliFormat.Table("VENDOR", "KEY", "");
             all.vendors()
                     .forEach(v ->
                             vendors.row(
@@ -243,13 +243,13 @@ final class MethodCommand {
                 List<String> silentNodes) {}
 
         @Override
-        int run(ClusterClient cluster, Output output) {
+        int run(ClusterClient cluster, CommandOutput output) {
             MethodRepository repository = new MethodRepository(cluster);
             MethodRepository.Entry entry = repository.method(name);
             Reports reports = Reports.of(repository, name);
             Shown shown = Shown.of(entry, repository, reports);
             List<Kept> kept =
-                    ((Rollout) entry.statement())
+                    ((MethodRollout) entry.statement())
                             .packages().stream()
                                     .map(p ->
                                             new Kept(
@@ -260,8 +260,8 @@ final class MethodCommand {
                                                     p.bytes(),
                                                     reports.nodes(p, true)))
                                     .toList();
-            Text.Table packages =
-                    new Text.Table(
+            CliFormat.Table packages =
+                    new CliFormat.Table(
                             "VERSION", "VENDOR", "PLATFORMS", ">SIZE", "AT NODES", "SHA-256");
             kept.forEach(p ->
                     packages.row(
@@ -271,17 +271,17 @@ final class MethodCommand {
                                             : ""),
                             p.vendor(),
                             String.join(", ", p.platforms()),
-                            Text.bytes(p.bytes()),
+                            CliFormat.bytes(p.bytes()),
                             String.join(", ", p.nodes()),
                             p.sha256()));
-            Text.Table agents = new Text.Table("CLIENT", "SITE", "HAS", "ASKED", "");
+            CliFormat.Table agents = new CliFormat.Table("CLIENT", "SITE", "HAS", "ASKED", "");
             List<Check> checks = reports.checks(name);
             checks.forEach(c ->
                     agents.row(
                             c.client(),
                             c.site(),
                             Objects.requireNonNullElse(c.version(), "-"),
-                            Text.time(c.at()),
+                            CliFormat.time(c.at()),
                             Objects.requireNonNullElse(c.problem(), "")));
             output.result(
                     new Whole(shown, entry.signer().orElse(null), kept, checks, reports.silent()),
@@ -319,7 +319,7 @@ final class MethodCommand {
         private @Nullable String method;
 
         @Override
-        int run(ClusterClient cluster, Output output) {
+        int run(ClusterClient cluster, CommandOutput output) {
             ResourceView view = ClientCommand.named(cluster, Resource.Type.CLIENT, client);
             boolean standIn = ClientResource.of(view.toResource()).drAddress().isPresent();
             List<Check> checks = new ArrayList<>();
@@ -344,7 +344,7 @@ final class MethodCommand {
         }
 
         private List<Check> at(ClusterClient cluster, Site site, String name) {
-            ClusterClient.Seen node = cluster.look(cluster.context().nodes(site)).getFirst();
+            ClusterClient.NodeHealth node = cluster.look(cluster.context().nodes(site)).getFirst();
             return node.answered()
                     ? node.api().pushMethods(new MethodApi.Push(name, method))
                     : List.of(

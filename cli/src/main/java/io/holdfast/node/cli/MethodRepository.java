@@ -1,10 +1,10 @@
 package io.holdfast.node.cli;
 
-import io.holdfast.agent.packages.Attested;
-import io.holdfast.agent.packages.Manifest;
-import io.holdfast.agent.packages.Rollout;
-import io.holdfast.agent.packages.Statement;
-import io.holdfast.agent.packages.Trust;
+import io.holdfast.agent.packages.AdminStatement;
+import io.holdfast.agent.packages.AttestedStatement;
+import io.holdfast.agent.packages.MethodRollout;
+import io.holdfast.agent.packages.PackageManifest;
+import io.holdfast.agent.packages.VendorTrust;
 import io.holdfast.node.api.ResourceView;
 import io.holdfast.node.api.Saved;
 import io.holdfast.standard.ClientResource;
@@ -32,14 +32,14 @@ final class MethodRepository {
      * @param signer empty when agents refuse it
      * @param problem why they do
      */
-    record Entry(Statement statement, long version, Optional<String> signer, String problem) {}
+    record Entry(AdminStatement statement, long version, Optional<String> signer, String problem) {}
 
     MethodRepository(ClusterClient cluster) {
         this.cluster = cluster;
-        cluster.identity().obey(Revoking.known(cluster));
+        cluster.identity().obey(RevokeSupport.known(cluster));
         for (Resource.Type type : List.of(Resource.Type.VENDOR, Resource.Type.METHOD)) {
             for (ResourceView view : cluster.read(api -> api.resources(type.word()))) {
-                Attested one = Attested.of(view.toResource());
+                AttestedStatement one = AttestedStatement.of(view.toResource());
                 Optional<String> signer = Optional.empty();
                 String problem = "";
                 try {
@@ -66,37 +66,37 @@ final class MethodRepository {
     Entry method(String name) {
         return entry(Resource.Type.METHOD, name)
                 .orElseThrow(() ->
-                        new Problem(
+                        new CliException(
                                 ExitCode.FAILED,
                                 "The repository has no method " + name + ".",
                                 "See: holdfast method list"));
     }
 
     /** What is said of a method, to be changed. @throws Problem when nobody vouches for it any more */
-    Rollout rollout(String name) {
+    MethodRollout rollout(String name) {
         Entry entry = method(name);
         if (entry.signer().isEmpty()) {
-            throw new Problem(
+            throw new CliException(
                     ExitCode.REFUSED,
                     "What is said of method " + name + " counts no more: " + entry.problem() + ".",
                     "Add its packages again: holdfast method add FILE");
         }
-        return (Rollout) entry.statement();
+        return (MethodRollout) entry.statement();
     }
 
     /** The same, or a new beginning: nobody signs what a revoked operator may have written. */
-    Rollout rolloutOrNone(String name) {
+    MethodRollout rolloutOrNone(String name) {
         return entry(Resource.Type.METHOD, name)
                 .filter(entry -> entry.signer().isPresent())
-                .map(entry -> (Rollout) entry.statement())
-                .orElse(Rollout.none(name));
+                .map(entry -> (MethodRollout) entry.statement())
+                .orElse(MethodRollout.none(name));
     }
 
     /** The keys of a vendor; none when it is not trusted. */
     List<PublicKey> keys(String vendor) {
         return entry(Resource.Type.VENDOR, vendor)
                 .filter(entry -> entry.signer().isPresent())
-                .map(entry -> ((Trust) entry.statement()).keys())
+                .map(entry -> ((VendorTrust) entry.statement()).keys())
                 .orElse(List.of());
     }
 
@@ -107,15 +107,16 @@ final class MethodRepository {
                     ClientResource client = ClientResource.of(view.toResource());
                     return !client.retired()
                             && !client.isDevice()
-                            && (method.equals(Manifest.AGENT) || client.methods().contains(method));
+                            && (method.equals(PackageManifest.AGENT)
+                                    || client.methods().contains(method));
                 })
                 .toList();
     }
 
     /** A version for a part of a method's clients. */
-    Rollout staged(Rollout rollout, Release version, int percent) {
+    MethodRollout staged(MethodRollout rollout, Release version, int percent) {
         if (percent < 1 || percent > 100) {
-            throw new Problem(
+            throw new CliException(
                     ExitCode.USAGE,
                     percent + " is no part of the clients.",
                     "Give --percent 1 to 100.");
@@ -127,12 +128,13 @@ final class MethodRepository {
     }
 
     /** Signs and writes what is said of a vendor from now on. */
-    Saved<Trust> trust(String vendor, List<PublicKey> keys) {
-        return write(new Trust(vendor, time(Resource.Type.VENDOR, vendor).toEpochMilli(), keys));
+    Saved<VendorTrust> trust(String vendor, List<PublicKey> keys) {
+        return write(
+                new VendorTrust(vendor, time(Resource.Type.VENDOR, vendor).toEpochMilli(), keys));
     }
 
     /** The same of a method. */
-    Saved<Rollout> say(Rollout rollout) {
+    Saved<MethodRollout> say(MethodRollout rollout) {
         return write(rollout.at(time(Resource.Type.METHOD, rollout.name())));
     }
 
@@ -146,10 +148,10 @@ final class MethodRepository {
         return Instant.ofEpochMilli(Math.max(InstantSource.system().millis(), said + 1));
     }
 
-    private <S extends Statement> Saved<S> write(S statement) {
+    private <S extends AdminStatement> Saved<S> write(S statement) {
         ResourceView view =
                 ResourceView.of(
-                        Attested.sign(statement, cluster.identity()).toResource(),
+                        AttestedStatement.sign(statement, cluster.identity()).toResource(),
                         entry(statement.type(), statement.name()).map(Entry::version).orElse(0L));
         return cluster.write(api -> api.putResource(view)).with(statement);
     }
@@ -164,7 +166,7 @@ final class MethodRepository {
     }
 
     /** The nodes that keep packages, the best first; those that do not answer last. */
-    List<ClusterClient.Seen> nodes() {
+    List<ClusterClient.NodeHealth> nodes() {
         return cluster.look(
                 cluster.context().nodes().stream().filter(n -> n.site() != Site.WITNESS).toList());
     }

@@ -1,10 +1,10 @@
 package io.holdfast.node.cli;
 
-import io.holdfast.common.FileAccess;
+import io.holdfast.common.FileAccessCheck;
 import io.holdfast.node.api.CertificateView;
 import io.holdfast.node.api.Saved;
 import io.holdfast.node.api.StatusView;
-import io.holdfast.node.init.ClusterFiles;
+import io.holdfast.node.init.ClusterFolderLayout;
 import io.holdfast.node.init.Invitation;
 import io.holdfast.node.init.NodeEnrolment;
 import io.holdfast.standard.Endpoint;
@@ -39,7 +39,7 @@ final class NodeCommand {
                 .filter(m -> m.node().equals(node))
                 .findFirst()
                 .orElseThrow(() ->
-                        new Problem(
+                        new CliException(
                                 ExitCode.FAILED,
                                 "There is no node " + node + ".",
                                 "See: holdfast node list."));
@@ -50,9 +50,10 @@ final class NodeCommand {
     }
 
     /** A row for each node. */
-    static Text.Table table(List<StatusView.Member> members) {
-        Text.Table nodes =
-                new Text.Table("NODE", "SITE", "ADDRESS", "ROLE", "EPOCH", ">LOG", "LAST CONTACT");
+    static CliFormat.Table table(List<StatusView.Member> members) {
+        CliFormat.Table nodes =
+                new CliFormat.Table(
+                        "NODE", "SITE", "ADDRESS", "ROLE", "EPOCH", ">LOG", "LAST CONTACT");
         for (StatusView.Member m : members) {
             nodes.row(
                     m.node(),
@@ -61,7 +62,7 @@ final class NodeCommand {
                     m.reachable() ? m.role() + (m.leader() ? " leader" : "") : "no answer",
                     Objects.requireNonNullElse(m.epoch(), "-"),
                     m.appliedIndex() < 0 ? "-" : Long.toString(m.appliedIndex()),
-                    Text.time(m.lastContact()));
+                    CliFormat.time(m.lastContact()));
         }
         return nodes;
     }
@@ -73,7 +74,7 @@ final class NodeCommand {
             footer = {"", "Example: holdfast node list --json"})
     static final class Listing extends ApiCommand {
         @Override
-        int run(ClusterClient cluster, Output output) {
+        int run(ClusterClient cluster, CommandOutput output) {
             List<StatusView.Member> members = cluster.read(api -> api.status()).members();
             output.result(members, table(members).toString());
             return ExitCode.DONE;
@@ -95,7 +96,7 @@ final class NodeCommand {
                 List<StatusView.Need> needs) {}
 
         @Override
-        int run(ClusterClient cluster, Output output) {
+        int run(ClusterClient cluster, CommandOutput output) {
             StatusView status = cluster.read(api -> api.status());
             Shown shown =
                     new Shown(
@@ -130,12 +131,12 @@ final class NodeCommand {
         @Parameters(index = "0", paramLabel = "NODE", description = "See: holdfast status.")
         private String node = "";
 
-        @Mixin private Confirmation confirmation = new Confirmation();
+        @Mixin private ConfirmationOptions confirmation = new ConfirmationOptions();
 
         @Override
-        int run(ClusterClient cluster, Output output) {
+        int run(ClusterClient cluster, CommandOutput output) {
             requireKnown(cluster, node);
-            return Revoking.revoke(
+            return RevokeSupport.revoke(
                     cluster,
                     output,
                     confirmation,
@@ -155,8 +156,8 @@ final class NodeCommand {
         @Parameters(index = "0", paramLabel = "NODE", description = "See: holdfast status.")
         private String node = "";
 
-        @Mixin private Members members = new Members();
-        @Mixin private Validity validity = new Validity();
+        @Mixin private MemberIssuerOptions members = new MemberIssuerOptions();
+        @Mixin private InviteExpiryOption validity = new InviteExpiryOption();
 
         @Option(
                 names = "--folder",
@@ -165,18 +166,18 @@ final class NodeCommand {
         private boolean folder;
 
         @Override
-        int run(ClusterClient cluster, Output output) throws Exception {
+        int run(ClusterClient cluster, CommandOutput output) throws Exception {
             StatusView.Member member = named(cluster.read(api -> api.status()), node);
             Path dir = cluster.context().clusterDir();
             if (!folder) {
-                Inviting inviting = new Inviting(cluster, validity);
+                InvitationIssuer issuer = new InvitationIssuer(cluster, validity);
                 boolean neverRan =
                         !member.reachable()
-                                && inviting.untaken("node/" + node)
+                                && issuer.untaken("node/" + node)
                                         .filter(i -> i.more().containsKey(Invitation.FIRST))
                                         .isPresent();
-                Saved<JoinLine> invited =
-                        inviting.node(
+                Saved<JoinCommandLine> invited =
+                        issuer.node(
                                 node,
                                 Site.ofWord(member.site()),
                                 Endpoint.parse(member.address()).host(),
@@ -186,10 +187,10 @@ final class NodeCommand {
                 output.saved(invited, invited.result().text());
                 return ExitCode.DONE;
             }
-            Path file = ClusterFiles.node(members.clusterDir(dir), node).resolve("node.yml");
-            FileAccess.requireReadable(file);
+            Path file = ClusterFolderLayout.node(members.clusterDir(dir), node).resolve("node.yml");
+            FileAccessCheck.requireReadable(file);
             if (!Files.isRegularFile(file)) {
-                throw new Problem(
+                throw new CliException(
                         ExitCode.FAILED,
                         "There is no file " + file + ".",
                         "Name the folder that init made with --cluster-dir; it has the nodes'"
@@ -198,7 +199,7 @@ final class NodeCommand {
             List<Path> written =
                     new NodeEnrolment(
                                     members.open(dir),
-                                    Revoking.known(cluster),
+                                    RevokeSupport.known(cluster),
                                     InstantSource.system())
                             .again(file);
             output.result(

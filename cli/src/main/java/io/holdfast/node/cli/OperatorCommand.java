@@ -13,10 +13,10 @@ import io.holdfast.standard.Permission;
 import io.holdfast.standard.Resource;
 import io.holdfast.standard.Rights;
 import io.holdfast.transport.auth.CertificateAuthority;
-import io.holdfast.transport.pki.Credentials;
+import io.holdfast.transport.pki.MemberCredentials;
 import io.holdfast.transport.tls.CertifiedRights;
 import io.holdfast.transport.tls.PeerIdentity;
-import io.holdfast.transport.tls.Revocations;
+import io.holdfast.transport.tls.RevocationLookup;
 import java.nio.file.Path;
 import java.security.cert.X509Certificate;
 import java.time.InstantSource;
@@ -64,7 +64,7 @@ final class OperatorCommand {
     }
 
     /** A misspelt scope would allow nothing, and say so only when it is needed. */
-    static void noteEmptyScopes(ClusterClient cluster, Rights rights, Output output) {
+    static void noteEmptyScopes(ClusterClient cluster, Rights rights, CommandOutput output) {
         for (Rights.Held held : rights.roles()) {
             Rights alone = new Rights(List.of(held));
             if (!alone.may(Permission.VIEW)
@@ -103,23 +103,23 @@ final class OperatorCommand {
                         "viewer, restore-operator, backup-operator, dr-operator, security-officer or administrator (the default); with :group=NAME or :domain=NAME for those clients alone. May be repeated.")
         private List<String> roles = List.of();
 
-        @Mixin private Members members = new Members();
-        @Mixin private Validity validity = new Validity();
+        @Mixin private MemberIssuerOptions members = new MemberIssuerOptions();
+        @Mixin private InviteExpiryOption validity = new InviteExpiryOption();
 
         @Override
-        int run(ClusterClient cluster, Output output) throws Exception {
+        int run(ClusterClient cluster, CommandOutput output) throws Exception {
             Rights rights =
                     roles.isEmpty() ? Rights.ADMINISTRATOR : Rights.parse(String.join(",", roles));
             noteEmptyScopes(cluster, rights, output);
             OperatorContext context = cluster.context();
             Optional<ResourceView> before = recorded(cluster, name);
-            Revocations revocations = Revoking.known(cluster);
+            RevocationLookup revocations = RevokeSupport.known(cluster);
             String subject = PeerIdentity.OPERATOR + "/" + name;
-            Inviting inviting = new Inviting(cluster, validity);
+            InvitationIssuer inviting = new InvitationIssuer(cluster, validity);
             if (before.isPresent()
                     && revocations.until(subject).isEmpty()
                     && inviting.untaken(subject).isEmpty()) {
-                throw new Problem(
+                throw new CliException(
                         ExitCode.FAILED,
                         "There is an operator " + name + " already.",
                         "Choose another name, or revoke that one first: holdfast operator revoke "
@@ -127,7 +127,7 @@ final class OperatorCommand {
             }
             if (cluster.read(api -> api.resources(Resource.Type.ACCOUNT.word())).stream()
                     .anyMatch(account -> account.name().equals(name))) {
-                throw new Problem(
+                throw new CliException(
                         ExitCode.FAILED,
                         "A user or a token is called " + name + " already.",
                         "Choose another name.");
@@ -135,13 +135,14 @@ final class OperatorCommand {
             Path dir = members.clusterDir(context.clusterDir());
             Path home = folder;
             CertificateAuthority issuer = members.open(context.clusterDir()).giving(rights);
-            UUID id = before.map(ResourceView::id).orElseGet(Jobs::newId);
+            UUID id = before.map(ResourceView::id).orElseGet(JobCommandSupport::newId);
             if (home == null) {
-                Saved<JoinLine> invited = inviting.operator(name, id, issuer, members.sealed(dir));
+                Saved<JoinCommandLine> invited =
+                        inviting.operator(name, id, issuer, members.sealed(dir));
                 output.saved(invited, "Operator " + name + " is added. " + invited.result().text());
                 return ExitCode.DONE;
             }
-            Credentials credentials =
+            MemberCredentials credentials =
                     issuer.enrol(
                             PeerIdentity.OPERATOR,
                             name,
@@ -187,17 +188,17 @@ final class OperatorCommand {
         @Parameters(index = "0", paramLabel = "NAME", description = "See: holdfast operator list.")
         private String name = "";
 
-        @Mixin private Confirmation confirmation = new Confirmation();
+        @Mixin private ConfirmationOptions confirmation = new ConfirmationOptions();
 
         @Override
-        int run(ClusterClient cluster, Output output) {
+        int run(ClusterClient cluster, CommandOutput output) {
             if (recorded(cluster, name).isEmpty()) {
-                throw new Problem(
+                throw new CliException(
                         ExitCode.FAILED,
                         "There is no operator " + name + ".",
                         "See: holdfast operator list.");
             }
-            return Revoking.revoke(
+            return RevokeSupport.revoke(
                     cluster,
                     output,
                     confirmation,
@@ -216,7 +217,7 @@ final class OperatorCommand {
             footer = {"", "Example: holdfast operator list --json"})
     static final class Listing extends ApiCommand {
         @Override
-        int run(ClusterClient cluster, Output output) {
+        int run(ClusterClient cluster, CommandOutput output) {
             List<CertificateView> operators =
                     cluster.read(api -> api.certificates()).stream()
                             .filter(c -> c.identity().startsWith(PeerIdentity.OPERATOR + "/"))
@@ -227,12 +228,12 @@ final class OperatorCommand {
                             rights.put(
                                     r.name(),
                                     OperatorResource.of(r.toResource()).rights().toString()));
-            Text.Table table = new Text.Table("CERTIFICATE", "ROLES", "UNTIL", "");
+            CliFormat.Table table = new CliFormat.Table("CERTIFICATE", "ROLES", "UNTIL", "");
             operators.forEach(c ->
                     table.row(
                             c.identity(),
                             rights.getOrDefault(c.name(), "unknown"),
-                            Text.time(c.until()),
+                            CliFormat.time(c.until()),
                             CertificatesCommand.remark(c)));
             output.result(
                     operators.stream().map(c -> new Listed(c, rights.get(c.name()))).toList(),

@@ -3,14 +3,14 @@ package io.holdfast.node.cli;
 import io.holdfast.node.api.ApiException;
 import io.holdfast.node.api.ResourceView;
 import io.holdfast.node.init.ClusterInit;
-import io.holdfast.node.init.DomainShare;
-import io.holdfast.node.init.Keepsakes;
+import io.holdfast.node.init.DomainEnrolmentKey;
+import io.holdfast.node.init.EscrowedFiles;
 import io.holdfast.node.init.OperatorContext;
 import io.holdfast.node.init.OperatorFolder;
 import io.holdfast.standard.DomainKeyResource;
 import io.holdfast.standard.Resource;
 import io.holdfast.transport.auth.CertificateAuthority;
-import io.holdfast.transport.pki.Credentials;
+import io.holdfast.transport.pki.MemberCredentials;
 import io.holdfast.transport.tls.PeerIdentity;
 import java.io.IOException;
 import java.nio.file.Path;
@@ -72,10 +72,11 @@ final class OperatorRecoverCommand implements Callable<Integer> {
 
     @Override
     public Integer call() throws Exception {
-        Output output = new Output(spec.commandLine().getOut(), spec.commandLine().getErr(), json);
-        char[] passphrase = Passphrases.read(passphraseFile, false);
+        CommandOutput output =
+                new CommandOutput(spec.commandLine().getOut(), spec.commandLine().getErr(), json);
+        char[] passphrase = PassphraseReader.read(passphraseFile, false);
         try {
-            Rescue rescue = Rescue.open(config, passphrase);
+            EmergencyAccess rescue = EmergencyAccess.open(config, passphrase);
             try (ClusterClient cluster = rescue.client(output::note)) {
                 recover(rescue, cluster, passphrase, output);
             }
@@ -85,14 +86,15 @@ final class OperatorRecoverCommand implements Callable<Integer> {
         }
     }
 
-    private void recover(Rescue rescue, ClusterClient cluster, char[] passphrase, Output output)
+    private void recover(
+            EmergencyAccess rescue, ClusterClient cluster, char[] passphrase, CommandOutput output)
             throws IOException {
         Instant begin =
-                Revoking.known(cluster)
+                RevokeSupport.known(cluster)
                         .begin(
                                 PeerIdentity.OPERATOR + "/" + name,
                                 InstantSource.system().instant().minus(CertificateAuthority.EARLY));
-        Credentials brief =
+        MemberCredentials brief =
                 rescue.members().enrol(PeerIdentity.OPERATOR, name, begin, UNLISTED, List.of());
         Path context =
                 OperatorFolder.fill(
@@ -101,14 +103,14 @@ final class OperatorRecoverCommand implements Callable<Integer> {
                         cluster.context().nodes(),
                         name,
                         brief,
-                        Keepsakes.issuer(rescue.home()));
+                        EscrowedFiles.issuer(rescue.home()));
         Path identity = OperatorContext.read(context).identity();
         for (ResourceView view :
                 cluster.read(api -> api.resources(Resource.Type.DOMAIN_KEY.word()))) {
             DomainKeyResource key = DomainKeyResource.of(view.toResource());
-            DomainShare.of(key.domain(), KeyCommand.open(key, passphrase)).save(identity);
+            DomainEnrolmentKey.of(key.domain(), KeyCommand.open(key, passphrase)).save(identity);
         }
-        Credentials full =
+        MemberCredentials full =
                 rescue.members()
                         .enrol(
                                 PeerIdentity.OPERATOR,
@@ -134,14 +136,15 @@ final class OperatorRecoverCommand implements Callable<Integer> {
                         + CommonOptions.howToUse(context));
     }
 
-    private boolean list(ClusterClient cluster, Credentials credentials, Output output) {
+    private boolean list(
+            ClusterClient cluster, MemberCredentials credentials, CommandOutput output) {
         try {
             var _ =
                     OperatorCommand.record(
                             cluster,
                             OperatorCommand.recorded(cluster, name)
                                     .map(ResourceView::id)
-                                    .orElseGet(Jobs::newId),
+                                    .orElseGet(JobCommandSupport::newId),
                             name,
                             credentials.chain().getFirst());
             return true;

@@ -1,17 +1,17 @@
 package io.holdfast.node.cli;
 
-import io.holdfast.agent.orders.Permits;
-import io.holdfast.common.OneLine;
+import io.holdfast.agent.orders.OwnerPermits;
+import io.holdfast.common.LogSanitizer;
 import io.holdfast.node.api.OwnerApi;
 import io.holdfast.node.api.ResourceView;
 import io.holdfast.node.api.Saved;
+import io.holdfast.node.init.AgentPublicKey;
 import io.holdfast.node.init.ClusterInit;
-import io.holdfast.node.init.RecordedKey;
 import io.holdfast.standard.OwnerResource;
 import io.holdfast.standard.Resource;
 import io.holdfast.standard.Rights;
 import io.holdfast.transport.auth.CertificateAuthority;
-import io.holdfast.transport.pki.Credentials;
+import io.holdfast.transport.pki.MemberCredentials;
 import io.holdfast.transport.tls.PeerIdentity;
 import io.holdfast.transport.tls.TlsMaterial;
 import java.io.IOException;
@@ -35,14 +35,14 @@ import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
 
-/** Data owners. {@link RecordCommands} brings the commands that change them. */
+/** Data owners. {@link ResourceCommands} brings the commands that change them. */
 @Command(
         name = "owner",
         subcommands = {
             OwnerCommand.Systems.class,
             OwnerCommand.Verdicts.class,
             OwnerCommand.Messages.class,
-            OwnerCommand.Permitting.class
+            OwnerCommand.Permit.class
         },
         footer = {"", "Example: holdfast owner systems --orphaned"})
 final class OwnerCommand {
@@ -64,7 +64,7 @@ final class OwnerCommand {
         private boolean orphaned;
 
         @Override
-        int run(ClusterClient cluster, Output output) {
+        int run(ClusterClient cluster, CommandOutput output) {
             List<OwnerApi.Owned> all =
                     cluster.read(api -> api.systems()).stream()
                             .filter(system ->
@@ -72,8 +72,8 @@ final class OwnerCommand {
                                             || system.people().isEmpty()
                                             || declinedBy(system).isPresent())
                             .toList();
-            Text.Table table =
-                    new Text.Table(
+            CliFormat.Table table =
+                    new CliFormat.Table(
                             "CLIENT", "OWNER", "PEOPLE", "ACCEPTED", "CERTIFICATION", "UNTIL");
             all.forEach(system ->
                     table.row(
@@ -91,7 +91,7 @@ final class OwnerCommand {
                                                             ? "yes"
                                                             : "not yet"),
                             system.certification().words(),
-                            Text.time(system.until())));
+                            CliFormat.time(system.until())));
             output.result(all, all.isEmpty() ? "None." : table.toString());
             return ExitCode.DONE;
         }
@@ -108,10 +108,10 @@ final class OwnerCommand {
         private String client = "";
 
         @Override
-        int run(ClusterClient cluster, Output output) {
+        int run(ClusterClient cluster, CommandOutput output) {
             List<OwnerApi.Verdict> all = cluster.read(api -> api.verdicts(client));
-            Text.Table table =
-                    new Text.Table(
+            CliFormat.Table table =
+                    new CliFormat.Table(
                             "TESTED",
                             "BACKUP OF",
                             ">RESTORED",
@@ -122,10 +122,10 @@ final class OwnerCommand {
             for (OwnerApi.Verdict verdict : all) {
                 OwnerApi.Judgement said = verdict.judgement();
                 table.row(
-                        Text.time(said.test().began()),
-                        Text.time(said.test().point()),
-                        Text.bytes(said.test().bytes()),
-                        Text.millis(said.test().millis()),
+                        CliFormat.time(said.test().began()),
+                        CliFormat.time(said.test().point()),
+                        CliFormat.bytes(said.test().bytes()),
+                        CliFormat.millis(said.test().millis()),
                         verdict.flaw() != null
                                 ? "VOID: " + verdict.flaw()
                                 : said.satisfied() ? "satisfied" : "not satisfied",
@@ -162,7 +162,7 @@ final class OwnerCommand {
         private @Nullable String answer;
 
         @Override
-        int run(ClusterClient cluster, Output output) {
+        int run(ClusterClient cluster, CommandOutput output) {
             Optional<Saved<OwnerApi.Message>> saved =
                     Optional.ofNullable(answer)
                             .map(said ->
@@ -178,12 +178,12 @@ final class OwnerCommand {
                             .distinct()
                             .sorted(Comparator.comparingLong(message -> message.at().micros()))
                             .toList();
-            Text.Table table = new Text.Table("WHEN", "WHO", "SAYS");
+            CliFormat.Table table = new CliFormat.Table("WHEN", "WHO", "SAYS");
             all.forEach(message ->
                     table.row(
-                            Text.time(message.at()),
+                            CliFormat.time(message.at()),
                             message.by() + (message.ofOwner() ? " (owner)" : ""),
-                            OneLine.of(message.text())));
+                            LogSanitizer.of(message.text())));
             String shown =
                     all.isEmpty() ? "Nobody has written about " + client + "." : table.toString();
             saved.ifPresentOrElse(
@@ -200,7 +200,7 @@ final class OwnerCommand {
                 "Repeat it when the owner gets or loses a client, and after a client was enrolled anew."
             },
             footer = {"", "Example: holdfast owner permit finance"})
-    static final class Permitting extends ApiCommand {
+    static final class Permit extends ApiCommand {
         @Parameters(
                 index = "0",
                 arity = "0..1",
@@ -216,12 +216,14 @@ final class OwnerCommand {
         @Option(names = "--off", description = "Revoke the permit instead; needs no passphrase.")
         private boolean off;
 
-        @Mixin private Members members = new Members();
+        @Mixin private MemberIssuerOptions members = new MemberIssuerOptions();
 
         @Override
-        int run(ClusterClient cluster, Output output) throws IOException, CertificateException {
+        int run(ClusterClient cluster, CommandOutput output)
+                throws IOException, CertificateException {
             if (all == (name != null)) {
-                throw new Problem(ExitCode.USAGE, "Whose permit?", "Name an owner, or give --all.");
+                throw new CliException(
+                        ExitCode.USAGE, "Whose permit?", "Name an owner, or give --all.");
             }
             Map<String, List<Resource>> clients =
                     cluster.read(api -> api.resources(Resource.Type.CLIENT.word())).stream()
@@ -243,7 +245,7 @@ final class OwnerCommand {
                                             : owner.name().equals(name))
                             .toList();
             if (owners.isEmpty()) {
-                throw new Problem(
+                throw new CliException(
                         ExitCode.FAILED,
                         all
                                 ? "No owner has several clients, or a permit."
@@ -289,13 +291,13 @@ final class OwnerCommand {
                 List<Resource> clients,
                 @Nullable CertificateAuthority issuer)
                 throws CertificateException {
-            String signer = Permits.SIGNER + owner.id();
+            String signer = OwnerPermits.SIGNER + owner.id();
             String subject = PeerIdentity.OPERATOR + "/" + signer;
             Map<UUID, List<PublicKey>> keys =
-                    clients.stream().collect(Collectors.toMap(Resource::id, RecordedKey::all));
-            if (Permits.isWider(Permits.of(owner.toResource()), keys)) {
+                    clients.stream().collect(Collectors.toMap(Resource::id, AgentPublicKey::all));
+            if (OwnerPermits.isWider(OwnerPermits.of(owner.toResource()), keys)) {
                 var _ =
-                        Revoking.revoke(
+                        RevokeSupport.revoke(
                                 cluster,
                                 List.of(subject),
                                 "the permit of owner " + owner.name() + " is replaced");
@@ -303,14 +305,14 @@ final class OwnerCommand {
             String permit = "";
             if (issuer != null) {
                 Instant begin =
-                        Revoking.known(cluster)
+                        RevokeSupport.known(cluster)
                                 .begin(
                                         subject,
                                         InstantSource.system()
                                                 .instant()
                                                 .minus(CertificateAuthority.EARLY));
                 // The key is thrown away: it signs nothing else.
-                Credentials key =
+                MemberCredentials key =
                         issuer.enrol(
                                 PeerIdentity.OPERATOR,
                                 signer,
@@ -320,7 +322,7 @@ final class OwnerCommand {
                 permit =
                         Base64.getEncoder()
                                 .encodeToString(
-                                        Permits.make(
+                                        OwnerPermits.make(
                                                         keys,
                                                         TlsMaterial.of(
                                                                 key, InstantSource.fixed(begin)))

@@ -29,15 +29,15 @@ final class PiecesCommand extends ApiCommand {
     private int limit;
 
     @Override
-    int run(ClusterClient cluster, Output output) {
+    int run(ClusterClient cluster, CommandOutput output) {
         Set<String> silent = new LinkedHashSet<>();
         Function<Requests.PieceFilter, List<PieceView>> ask =
                 filter ->
                         cluster.readNewest(
-                                false, api -> PiecePages.known(api, filter, silent::add));
+                                false, api -> PiecePaginator.known(api, filter, silent::add));
         List<PieceView> pieces =
                 limit > Requests.PieceFilter.MOST
-                        ? PiecePages.of(client, ask).limit(limit).toList()
+                        ? PiecePaginator.of(client, ask).limit(limit).toList()
                         : ask.apply(new Requests.PieceFilter(client, limit));
         if (silent.isEmpty() || !pieces.isEmpty() || output.isJson()) {
             show(pieces, output);
@@ -46,9 +46,9 @@ final class PiecesCommand extends ApiCommand {
         return silent.isEmpty() ? ExitCode.DONE : ExitCode.INCOMPLETE;
     }
 
-    private void show(List<PieceView> pieces, Output output) {
-        Text.Table table =
-                new Text.Table(
+    private void show(List<PieceView> pieces, CommandOutput output) {
+        CliFormat.Table table =
+                new CliFormat.Table(
                         "PIECE",
                         "CLIENT",
                         "TYPE",
@@ -64,16 +64,16 @@ final class PiecesCommand extends ApiCommand {
                     piece.piece().toString(),
                     piece.clientName(),
                     piece.type(),
-                    Text.time(piece.backupTime()),
+                    CliFormat.time(piece.backupTime()),
                     piece.expiry() != null
-                            ? Text.time(piece.expiry())
+                            ? CliFormat.time(piece.expiry())
                             : piece.byPolicy() ? "by its policy" : "never",
-                    Text.bytes(piece.sizeBytes()),
+                    CliFormat.bytes(piece.sizeBytes()),
                     piece.optional().getOrDefault("files", "-")
                             + (piece.optional().containsKey("leftOut")
                                     ? ", without " + piece.optional().get("leftOut")
                                     : ""),
-                    Jobs.protection(piece.protection())
+                    JobCommandSupport.protection(piece.protection())
                             + (piece.state().equals("NORMAL") ? "" : " " + piece.state())
                             + (piece.keptAt().size() == 1
                                     ? ", only at " + piece.keptAt().getFirst()

@@ -80,7 +80,7 @@ final class PoolCommand extends ApiCommand {
             long freeBytes) {}
 
     @Override
-    int run(ClusterClient cluster, Output output) throws InterruptedException {
+    int run(ClusterClient cluster, CommandOutput output) throws InterruptedException {
         long deadline = System.nanoTime() + TimeUnit.SECONDS.toNanos(waitSeconds);
         List<PoolResource> pools = pools(cluster);
         while (!isSettled(pools, cluster) && System.nanoTime() - deadline < 0) {
@@ -188,8 +188,9 @@ final class PoolCommand extends ApiCommand {
     }
 
     static String text(List<Shown> pools) {
-        Text.Table table =
-                new Text.Table("POOL", "STATE", "NODE", "SITE", "IS", ">SHARE", ">HOLDS", ">FREE");
+        CliFormat.Table table =
+                new CliFormat.Table(
+                        "POOL", "STATE", "NODE", "SITE", "IS", ">SHARE", ">HOLDS", ">FREE");
         for (Shown pool : pools) {
             for (Member member : pool.members()) {
                 table.row(
@@ -199,8 +200,8 @@ final class PoolCommand extends ApiCommand {
                         member.site(),
                         member.state() + (member.reachable() ? "" : ", no answer"),
                         Math.round(100.0 * member.partitions() / PoolMap.PARTITIONS) + " %",
-                        member.reachable() ? Text.bytes(member.bytes()) : "-",
-                        member.reachable() ? Text.bytes(member.freeBytes()) : "-");
+                        member.reachable() ? CliFormat.bytes(member.bytes()) : "-",
+                        member.reachable() ? CliFormat.bytes(member.freeBytes()) : "-");
             }
         }
         List<String> open =
@@ -210,7 +211,9 @@ final class PoolCommand extends ApiCommand {
                         .map(one ->
                                 "  %s  of %s, since %s"
                                         .formatted(
-                                                one.job(), one.client(), Text.time(one.started())))
+                                                one.job(),
+                                                one.client(),
+                                                CliFormat.time(one.started())))
                         .toList();
         return open.isEmpty()
                 ? table.toString()
@@ -237,7 +240,7 @@ final class PoolCommand extends ApiCommand {
                         .filter(device -> hosts.contains(device.storage().host()))
                         .findFirst()
                         .orElseThrow(() ->
-                                new Problem(
+                                new CliException(
                                         ExitCode.USAGE,
                                         "A device needs --ip, --storage and --location, or --storages of which one serves a device already.",
                                         "See: holdfast device add --help"));

@@ -1,19 +1,19 @@
 package io.holdfast.node.cli;
 
 import io.holdfast.common.DurableFile;
-import io.holdfast.common.FileAccess;
+import io.holdfast.common.FileAccessCheck;
 import io.holdfast.common.config.PortalConfig;
 import io.holdfast.common.config.PortalRunner;
 import io.holdfast.node.api.ResourceView;
 import io.holdfast.node.api.Saved;
-import io.holdfast.node.init.ClusterFiles;
+import io.holdfast.node.init.ClusterFolderLayout;
 import io.holdfast.node.init.ClusterInit;
 import io.holdfast.node.init.OperatorContext;
 import io.holdfast.standard.Endpoint;
 import io.holdfast.standard.Resource;
 import io.holdfast.transport.auth.CertificateAuthority;
-import io.holdfast.transport.pki.Credentials;
-import io.holdfast.transport.pki.FormatOneIdentity;
+import io.holdfast.transport.pki.LegacyIdentityDetector;
+import io.holdfast.transport.pki.MemberCredentials;
 import io.holdfast.transport.tls.PeerIdentity;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
@@ -55,18 +55,18 @@ final class PortalCommand implements Callable<Integer> {
     @Override
     public Integer call() throws Exception {
         if (config == null) {
-            throw new Problem(
+            throw new CliException(
                     ExitCode.USAGE,
                     "Which portal? Name its configuration with --config.",
                     "To make one: holdfast portal add --help");
         }
-        FileAccess.requireReadable(config);
+        FileAccessCheck.requireReadable(config);
         PortalConfig read = PortalConfig.load(config);
-        FormatOneIdentity.refuse(read.identity(), "The identity " + read.identity());
+        LegacyIdentityDetector.refuse(read.identity(), "The identity " + read.identity());
         ServiceLoader.load(PortalRunner.class)
                 .findFirst()
                 .orElseThrow(() ->
-                        new Problem(
+                        new CliException(
                                 ExitCode.FAILED,
                                 "The portal's program is not on the class path.",
                                 "Start it with the script, and give --config first."))
@@ -92,7 +92,7 @@ final class PortalCommand implements Callable<Integer> {
                 .findFirst()
                 .map(PortalCommand::address)
                 .orElseThrow(() ->
-                        new Problem(
+                        new CliException(
                                 ExitCode.FAILED,
                                 "A data owner signs in at a portal, and there is none; nothing was done.",
                                 "Make one first: holdfast portal add --help"));
@@ -134,17 +134,17 @@ final class PortalCommand implements Callable<Integer> {
                         "The portal is there, and gets a new certificate: put the new folder's identity in the place of its old one, and start it again.")
         private boolean renew;
 
-        @Mixin private Members members = new Members();
+        @Mixin private MemberIssuerOptions members = new MemberIssuerOptions();
 
         @Override
-        int run(ClusterClient cluster, Output output) throws IOException {
+        int run(ClusterClient cluster, CommandOutput output) throws IOException {
             Endpoint given = Endpoint.parse(address);
             Endpoint at = Endpoint.of(given.host(), given.port().orElse(PortalConfig.PORT));
             Path home = Objects.requireNonNull(folder);
             List<Endpoint> nodes =
                     cluster.context().nodes().stream().map(OperatorContext.Node::rest).toList();
             if (nodes.stream().anyMatch(node -> node.host().equalsIgnoreCase(at.host()))) {
-                throw new Problem(
+                throw new CliException(
                         ExitCode.USAGE,
                         at.host()
                                 + " is a node's host: browsers would send this portal the cookies of that node's console.",
@@ -153,29 +153,29 @@ final class PortalCommand implements Callable<Integer> {
             Optional<ResourceView> old =
                     all(cluster).stream().filter(portal -> portal.name().equals(name)).findFirst();
             if (old.isEmpty() && renew) {
-                throw new Problem(
+                throw new CliException(
                         ExitCode.FAILED,
                         "There is no portal " + name + ".",
                         "See: holdfast portal list.");
             }
             if (old.isPresent() && !renew) {
-                throw new Problem(
+                throw new CliException(
                         ExitCode.FAILED,
                         "There is a portal " + name + " already.",
                         "Choose another name. For a new certificate, add --renew.");
             }
-            if (ClusterFiles.isOccupied(home)) {
-                throw new Problem(
+            if (ClusterFolderLayout.isOccupied(home)) {
+                throw new CliException(
                         ExitCode.USAGE,
                         "Folder " + home + " is not empty.",
                         "Name a new one with --folder.");
             }
-            Credentials own =
+            MemberCredentials own =
                     members.open(cluster.context().clusterDir())
                             .enrol(
                                     PeerIdentity.PORTAL,
                                     name,
-                                    Revoking.known(cluster)
+                                    RevokeSupport.known(cluster)
                                             .begin(
                                                     PeerIdentity.PORTAL + "/" + name,
                                                     InstantSource.system()
@@ -191,7 +191,7 @@ final class PortalCommand implements Callable<Integer> {
                             own.chain().getFirst().getNotAfter().toInstant().toString());
             ResourceView listed =
                     new ResourceView(
-                            old.map(ResourceView::id).orElseGet(Jobs::newId),
+                            old.map(ResourceView::id).orElseGet(JobCommandSupport::newId),
                             -1,
                             "",
                             "",
@@ -238,9 +238,9 @@ final class PortalCommand implements Callable<Integer> {
             footer = {"", "Example: holdfast portal list --json"})
     static final class Listing extends ApiCommand {
         @Override
-        int run(ClusterClient cluster, Output output) {
+        int run(ClusterClient cluster, CommandOutput output) {
             List<ResourceView> all = all(cluster);
-            Text.Table table = new Text.Table("PORTAL", "ADDRESS", "CERTIFICATE UNTIL");
+            CliFormat.Table table = new CliFormat.Table("PORTAL", "ADDRESS", "CERTIFICATE UNTIL");
             all.forEach(p -> table.row(p.name(), address(p), p.info().getOrDefault(UNTIL, "-")));
             output.result(all, all.isEmpty() ? "None yet." : table.toString());
             return ExitCode.DONE;
@@ -259,16 +259,16 @@ final class PortalCommand implements Callable<Integer> {
         @Parameters(index = "0", paramLabel = "NAME", description = "See: holdfast portal list.")
         private String name = "";
 
-        @Mixin private Confirmation confirmation = new Confirmation();
+        @Mixin private ConfirmationOptions confirmation = new ConfirmationOptions();
 
         @Override
-        int run(ClusterClient cluster, Output output) {
+        int run(ClusterClient cluster, CommandOutput output) {
             ResourceView portal =
                     all(cluster).stream()
                             .filter(p -> p.name().equals(name))
                             .findFirst()
                             .orElseThrow(() ->
-                                    new Problem(
+                                    new CliException(
                                             ExitCode.FAILED,
                                             "There is no portal " + name + ".",
                                             "See: holdfast portal list."));
@@ -277,7 +277,7 @@ final class PortalCommand implements Callable<Integer> {
                     "Portal " + name + " will be refused by every node, for ever.",
                     output);
             var _ =
-                    Revoking.revoke(
+                    RevokeSupport.revoke(
                             cluster,
                             List.of(PeerIdentity.PORTAL + "/" + name),
                             confirmation.reason());

@@ -3,7 +3,7 @@ package io.holdfast.node.cli;
 import io.holdfast.node.api.HealthView;
 import io.holdfast.node.api.StatusView;
 import io.holdfast.node.config.NodeConfig;
-import io.holdfast.node.init.Readmission;
+import io.holdfast.node.init.NodeReadmission;
 import io.holdfast.standard.Epoch;
 import java.nio.file.Path;
 import java.time.InstantSource;
@@ -52,20 +52,20 @@ final class ReadmitCommand extends ApiCommand {
     private Set<String> lost = new TreeSet<>();
 
     @Override
-    int run(ClusterClient cluster, Output output) throws Exception {
+    int run(ClusterClient cluster, CommandOutput output) throws Exception {
         NodeConfig config = NodeConfig.load(file);
-        Optional<String> damage = Readmission.damage(config);
+        Optional<String> damage = NodeReadmission.damage(config);
         if (damage.isEmpty()) {
             throw refused(
                     config,
                     "its promise and its role are whole",
                     "Start it: holdfast server --config " + file + ".");
         }
-        List<ClusterClient.Seen> seen = cluster.look(cluster.context().nodes());
+        List<ClusterClient.NodeHealth> seen = cluster.look(cluster.context().nodes());
         checkSite(config, seen);
-        ClusterClient.Seen leader =
+        ClusterClient.NodeHealth leader =
                 seen.stream()
-                        .filter(ClusterClient.Seen::writable)
+                        .filter(ClusterClient.NodeHealth::writable)
                         .findFirst()
                         .orElseThrow(() ->
                                 refused(
@@ -75,14 +75,14 @@ final class ReadmitCommand extends ApiCommand {
         StatusView status = leader.api().status();
         Epoch promise =
                 seen.stream()
-                        .map(ClusterClient.Seen::health)
+                        .map(ClusterClient.NodeHealth::health)
                         .filter(Objects::nonNull)
                         .map(HealthView::epoch)
                         .map(Epoch::parse)
                         .max(Epoch::compareTo)
                         .orElseThrow();
-        Readmission.Done done =
-                Readmission.apply(
+        NodeReadmission.Done done =
+                NodeReadmission.apply(
                         config,
                         Epoch.parse(status.epoch()),
                         status.lineage(),
@@ -116,9 +116,9 @@ final class ReadmitCommand extends ApiCommand {
     }
 
     /** Nobody of the site may hold the lost promise for a new epoch, unasked. */
-    private void checkSite(NodeConfig config, List<ClusterClient.Seen> seen) {
+    private void checkSite(NodeConfig config, List<ClusterClient.NodeHealth> seen) {
         Set<String> unknown = new TreeSet<>(lost);
-        for (ClusterClient.Seen one : seen) {
+        for (ClusterClient.NodeHealth one : seen) {
             String id = one.node().id();
             if (id.equals(config.node())) {
                 if (one.answered()) {
@@ -148,7 +148,7 @@ final class ReadmitCommand extends ApiCommand {
             }
         }
         if (!unknown.isEmpty()) {
-            throw new Problem(
+            throw new CliException(
                     ExitCode.USAGE,
                     "--lost "
                             + String.join(", ", unknown)
@@ -159,8 +159,8 @@ final class ReadmitCommand extends ApiCommand {
         }
     }
 
-    private static Problem refused(NodeConfig config, String why, String next) {
-        return new Problem(
+    private static CliException refused(NodeConfig config, String why, String next) {
+        return new CliException(
                 ExitCode.REFUSED,
                 "Node " + config.node() + " is not readmitted: " + why + ".",
                 next);

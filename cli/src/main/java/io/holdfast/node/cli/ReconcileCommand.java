@@ -27,9 +27,9 @@ import picocli.CommandLine.Parameters;
         })
 final class ReconcileCommand extends ApiCommand {
     @Override
-    int run(ClusterClient cluster, Output output) {
+    int run(ClusterClient cluster, CommandOutput output) {
         ReconcileView view = cluster.read(api -> api.reconcileReport());
-        output.result(view, Failovers.show(view));
+        output.result(view, FailoverPrinter.show(view));
         return ExitCode.DONE;
     }
 
@@ -59,9 +59,9 @@ final class ReconcileCommand extends ApiCommand {
         private boolean additive;
 
         @Override
-        int run(ClusterClient cluster, Output output) {
+        int run(ClusterClient cluster, CommandOutput output) {
             if (additive == !item.isEmpty()) {
-                throw new Problem(
+                throw new CliException(
                         ExitCode.USAGE,
                         "Give an ITEM, or --additive.",
                         "See the items with: holdfast reconcile");
@@ -85,7 +85,8 @@ final class ReconcileCommand extends ApiCommand {
             List<ReconcileView.Setting> settings = done.stream().map(Saved::result).toList();
             // The newest is in the log behind all others: whoever has it has them.
             output.saved(
-                    done.getLast().with(settings), "Applied:\n" + Failovers.settings(settings));
+                    done.getLast().with(settings),
+                    "Applied:\n" + FailoverPrinter.settings(settings));
             return ExitCode.DONE;
         }
 
@@ -119,7 +120,7 @@ final class ReconcileCommand extends ApiCommand {
             },
             footer = {"", "Example: holdfast reconcile sign --reason 'kept ours'"})
     static final class Sign extends ApiCommand {
-        @Mixin private Confirmation confirmation = new Confirmation();
+        @Mixin private ConfirmationOptions confirmation = new ConfirmationOptions();
 
         @Option(
                 names = "--drop-revocations",
@@ -128,13 +129,13 @@ final class ReconcileCommand extends ApiCommand {
         private boolean dropsRevocations;
 
         @Override
-        int run(ClusterClient cluster, Output output) {
+        int run(ClusterClient cluster, CommandOutput output) {
             ReconcileView before = cluster.read(api -> api.reconcileReport());
             if (!before.needsSignature()) {
                 output.result(before, "Nothing waits for a signature.");
                 return ExitCode.DONE;
             }
-            output.note(Failovers.show(before));
+            output.note(FailoverPrinter.show(before));
             if (!dropsRevocations) {
                 before.requireRevocationsApplied(); // as the leader will, but before the question
             }

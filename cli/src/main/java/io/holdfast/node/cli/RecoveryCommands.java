@@ -1,10 +1,10 @@
 package io.holdfast.node.cli;
 
 import io.holdfast.chunk.WrongPassphrase;
-import io.holdfast.chunk.folder.FormatOneStore;
+import io.holdfast.chunk.folder.LegacyStoreDetector;
 import io.holdfast.node.config.NodeConfig;
-import io.holdfast.node.config.OwnStore;
-import io.holdfast.node.init.OpenedMbr;
+import io.holdfast.node.config.NodeStoreBinding;
+import io.holdfast.node.init.UnlockedMbr;
 import io.holdfast.standard.Epoch;
 import java.io.IOException;
 import java.nio.file.Path;
@@ -36,11 +36,12 @@ final class RecoveryCommands {
 
         @Override
         public final Integer call() throws Exception {
-            Output output =
-                    new Output(spec.commandLine().getOut(), spec.commandLine().getErr(), json);
-            Findings findings;
-            try (Output.Progress progress = output.progress()) {
-                findings = new Findings(progress::show);
+            CommandOutput output =
+                    new CommandOutput(
+                            spec.commandLine().getOut(), spec.commandLine().getErr(), json);
+            RecoveryReport findings;
+            try (CommandOutput.Progress progress = output.progress()) {
+                findings = new RecoveryReport(progress::show);
                 run(
                         ServiceLoader.load(RecoveryRunner.class).findFirst().orElseThrow(),
                         findings,
@@ -50,7 +51,8 @@ final class RecoveryCommands {
             return findings.isClean() ? ExitCode.DONE : withProblems();
         }
 
-        abstract void run(RecoveryRunner runner, Findings findings, Output output) throws Exception;
+        abstract void run(RecoveryRunner runner, RecoveryReport findings, CommandOutput output)
+                throws Exception;
 
         int withProblems() {
             return ExitCode.INCOMPLETE;
@@ -58,7 +60,7 @@ final class RecoveryCommands {
     }
 
     /** The MBR and what opens it. */
-    static final class Safe {
+    static final class MbrOptions {
         @Option(
                 names = "--mbr",
                 required = true,
@@ -73,16 +75,17 @@ final class RecoveryCommands {
         private @Nullable Path passphraseFile;
 
         /** @param store that the command will read; one of format 1 is refused first */
-        OpenedMbr open(@Nullable Path store) throws IOException {
+        UnlockedMbr open(@Nullable Path store) throws IOException {
             if (store != null) {
-                FormatOneStore.refuse(store);
+                LegacyStoreDetector.refuse(store);
             }
-            OpenedMbr.requireKeys(file);
-            char[] passphrase = Passphrases.read(passphraseFile, false);
+            UnlockedMbr.requireKeys(file);
+            char[] passphrase = PassphraseReader.read(passphraseFile, false);
             try {
-                return OpenedMbr.open(file, passphrase, InstantSource.system(), new SecureRandom());
+                return UnlockedMbr.open(
+                        file, passphrase, InstantSource.system(), new SecureRandom());
             } catch (WrongPassphrase e) {
-                throw new Problem(
+                throw new CliException(
                         ExitCode.FAILED,
                         "The passphrase does not open the keys in " + file + "; nothing was done.",
                         "Use the passphrase that init was given.");
@@ -108,7 +111,7 @@ final class RecoveryCommands {
                 "         holdfast recover --mbr /mnt/usb/mbr.json --store /mnt/old/store"
             })
     static final class Recover extends Offline {
-        @Mixin private Safe safe = new Safe();
+        @Mixin private MbrOptions safe = new MbrOptions();
 
         @Option(
                 names = "--dir",
@@ -152,12 +155,13 @@ final class RecoveryCommands {
                                 + " store is a copy from before that.")
         private @Nullable String above;
 
-        @Mixin private Confirmation confirmation = new Confirmation();
+        @Mixin private ConfirmationOptions confirmation = new ConfirmationOptions();
 
         @Override
-        void run(RecoveryRunner runner, Findings findings, Output output) throws Exception {
-            RecoveryRunner.Wish wish =
-                    new RecoveryRunner.Wish(
+        void run(RecoveryRunner runner, RecoveryReport findings, CommandOutput output)
+                throws Exception {
+            RecoveryRunner.Request wish =
+                    new RecoveryRunner.Request(
                             folder.toAbsolutePath().normalize(),
                             Optional.ofNullable(store),
                             Optional.ofNullable(node),
@@ -165,7 +169,7 @@ final class RecoveryCommands {
                             confirmation.reason(),
                             lost,
                             Optional.ofNullable(above).map(Epoch::parse));
-            try (OpenedMbr mbr = safe.open(store)) {
+            try (UnlockedMbr mbr = safe.open(store)) {
                 runner.recover(
                         mbr,
                         wish,
@@ -193,7 +197,7 @@ final class RecoveryCommands {
                 "Example: holdfast verify-mbr --mbr /mnt/usb/mbr.json --store /srv/holdfast/nodes/l1/data/store"
             })
     static final class VerifyMbr extends Offline {
-        @Mixin private Safe safe = new Safe();
+        @Mixin private MbrOptions safe = new MbrOptions();
 
         @Option(names = "--store", paramLabel = "DIR", description = "A store; it may be in use.")
         private @Nullable Path store;
@@ -208,11 +212,13 @@ final class RecoveryCommands {
         private int pieces;
 
         @Override
-        void run(RecoveryRunner runner, Findings findings, Output output) throws Exception {
+        void run(RecoveryRunner runner, RecoveryReport findings, CommandOutput output)
+                throws Exception {
             if (pieces < 0) {
-                throw new Problem(ExitCode.USAGE, "--pieces is " + pieces + ".", "Give 0 or more.");
+                throw new CliException(
+                        ExitCode.USAGE, "--pieces is " + pieces + ".", "Give 0 or more.");
             }
-            try (OpenedMbr mbr = safe.open(store)) {
+            try (UnlockedMbr mbr = safe.open(store)) {
                 runner.verify(mbr, Optional.ofNullable(store), pieces, findings);
             }
         }
@@ -255,10 +261,11 @@ final class RecoveryCommands {
         private boolean anew;
 
         @Override
-        void run(RecoveryRunner runner, Findings findings, Output output) throws Exception {
+        void run(RecoveryRunner runner, RecoveryReport findings, CommandOutput output)
+                throws Exception {
             NodeConfig node = NodeConfig.load(file);
-            Path folder = store == null ? new OwnStore(node).folder() : store;
-            FormatOneStore.refuse(folder);
+            Path folder = store == null ? new NodeStoreBinding(node).folder() : store;
+            LegacyStoreDetector.refuse(folder);
             runner.rebuildCatalog(node, folder, anew, findings);
         }
     }
@@ -305,14 +312,15 @@ final class RecoveryCommands {
         private @Nullable Path passwordFile;
 
         @Override
-        void run(RecoveryRunner runner, Findings findings, Output output) throws Exception {
+        void run(RecoveryRunner runner, RecoveryReport findings, CommandOutput output)
+                throws Exception {
             Optional<NodeConfig.MariaDb> mariaDb =
                     Optional.ofNullable(passwordFile)
                             .map(password ->
                                     new NodeConfig.MariaDb(
                                             to, user, password.toAbsolutePath().normalize()));
             if (mariaDb.isPresent() ? !to.startsWith("jdbc:mariadb://") : !to.equals("sqlite")) {
-                throw new Problem(
+                throw new CliException(
                         ExitCode.USAGE,
                         "--to takes sqlite alone, or jdbc:mariadb://HOST:PORT/DATABASE with --password-file.",
                         "See: holdfast catalog move --help");

@@ -2,7 +2,7 @@ package io.holdfast.node.cli;
 
 import io.holdfast.common.config.ConfigException;
 import io.holdfast.node.config.NodeConfig;
-import io.holdfast.node.init.OpenedMbr;
+import io.holdfast.node.init.UnlockedMbr;
 import io.holdfast.standard.Epoch;
 import java.io.IOException;
 import java.nio.file.Path;
@@ -12,7 +12,7 @@ import java.util.function.Consumer;
 
 /**
  * What the commands run that work on a node's own files. Found by {@link java.util.ServiceLoader}. Each method
- * blocks, tells its {@link Findings} as it goes, and refuses by an {@link io.holdfast.node.api.ApiException}.
+ * blocks, tells its {@link RecoveryReport} as it goes, and refuses by an {@link io.holdfast.node.api.ApiException}.
  */
 public interface RecoveryRunner {
     /**
@@ -26,7 +26,7 @@ public interface RecoveryRunner {
      * @param lost other nodes of the site whose disks are lost, too
      * @param above an epoch that somebody is known to have obeyed
      */
-    record Wish(
+    record Request(
             Path folder,
             Optional<Path> store,
             Optional<String> node,
@@ -40,7 +40,7 @@ public interface RecoveryRunner {
      *
      * @param confirm is told what cannot be undone, before that is done; throws when it shall not be
      */
-    void recover(OpenedMbr mbr, Wish wish, Consumer<String> confirm, Findings findings)
+    void recover(UnlockedMbr mbr, Request wish, Consumer<String> confirm, RecoveryReport findings)
             throws IOException, ConfigException, InterruptedException;
 
     /**
@@ -49,7 +49,7 @@ public interface RecoveryRunner {
      * @param store to recover from; empty: from the nodes that run
      * @param samples how many backups of that store are read to their last byte
      */
-    void verify(OpenedMbr mbr, Optional<Path> store, int samples, Findings findings)
+    void verify(UnlockedMbr mbr, Optional<Path> store, int samples, RecoveryReport findings)
             throws IOException, InterruptedException;
 
     /**
@@ -57,10 +57,10 @@ public interface RecoveryRunner {
      *
      * @param anew whether an embedded database is set aside first
      */
-    void rebuildCatalog(NodeConfig node, Path store, boolean anew, Findings findings)
+    void rebuildCatalog(NodeConfig node, Path store, boolean anew, RecoveryReport findings)
             throws IOException;
 
     /** Moves the catalog of a stopped node into a MariaDB database; with none, into the embedded one. */
-    void moveCatalog(NodeConfig node, Optional<NodeConfig.MariaDb> to, Findings findings)
+    void moveCatalog(NodeConfig node, Optional<NodeConfig.MariaDb> to, RecoveryReport findings)
             throws IOException, ConfigException;
 }

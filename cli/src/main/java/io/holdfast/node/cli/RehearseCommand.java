@@ -14,7 +14,7 @@ import io.holdfast.standard.FormatException;
 import io.holdfast.standard.RehearsalResource;
 import io.holdfast.standard.Resource;
 import io.holdfast.standard.ScheduleResource;
-import io.holdfast.standard.Zones;
+import io.holdfast.standard.TimeZoneParser;
 import java.nio.file.Path;
 import java.time.ZoneId;
 import java.util.Comparator;
@@ -64,8 +64,8 @@ final class RehearseCommand extends ApiCommand {
     private int pieces;
 
     @Override
-    int run(ClusterClient cluster, Output output) {
-        Requests.Rehearsal request = new Requests.Rehearsal(pieces, Jobs.newId());
+    int run(ClusterClient cluster, CommandOutput output) {
+        Requests.Rehearsal request = new Requests.Rehearsal(pieces, JobCommandSupport.newId());
         output.note("Rehearsing at the passive site; this may take minutes ...");
         RehearsalView view = cluster.write(api -> api.rehearse(request));
         output.result(view, RehearsalText.of(view));
@@ -86,7 +86,7 @@ final class RehearseCommand extends ApiCommand {
         try {
             return ApiJson.read(report.report(), new TypeReference<JsonNode>() {});
         } catch (JsonProcessingException e) {
-            throw new Problem(
+            throw new CliException(
                     ExitCode.FAILED,
                     "Report '" + report.name() + "' is no JSON: " + e.getOriginalMessage(),
                     "See it as text, without --json.");
@@ -100,9 +100,9 @@ final class RehearseCommand extends ApiCommand {
             footer = {"", "Example: holdfast rehearse list"})
     static final class Listing extends ApiCommand {
         @Override
-        int run(ClusterClient cluster, Output output) {
+        int run(ClusterClient cluster, CommandOutput output) {
             List<ResourceView> all = reports(cluster);
-            Text.Table table = new Text.Table("REPORT", "VERDICT", "WHEN AND WHERE");
+            CliFormat.Table table = new CliFormat.Table("REPORT", "VERDICT", "WHEN AND WHERE");
             all.forEach(r -> table.row(r.id().toString(), report(r).verdict(), r.name()));
             output.result(
                     all.stream().map(r -> json(report(r))).toList(),
@@ -123,7 +123,7 @@ final class RehearseCommand extends ApiCommand {
         private ShortId typed = new ShortId("");
 
         @Override
-        int run(ClusterClient cluster, Output output) {
+        int run(ClusterClient cluster, CommandOutput output) {
             UUID id =
                     typed.among(
                             "report",
@@ -135,7 +135,7 @@ final class RehearseCommand extends ApiCommand {
                             .findFirst()
                             .map(RehearseCommand::report)
                             .orElseThrow(() ->
-                                    new Problem(
+                                    new CliException(
                                             ExitCode.FAILED,
                                             "There is no report of a rehearsal " + id + ".",
                                             "See: holdfast rehearse list"));
@@ -171,7 +171,7 @@ final class RehearseCommand extends ApiCommand {
         private String zone = "";
 
         @Override
-        int run(ClusterClient cluster, Output output) {
+        int run(ClusterClient cluster, CommandOutput output) {
             ScheduleResource schedule =
                     new ScheduleResource(
                             name, CronSchedule.parse(cron), zone(), ScheduleResource.REHEARSAL);
@@ -180,12 +180,12 @@ final class RehearseCommand extends ApiCommand {
                             .filter(r -> r.name().equals(name))
                             .findFirst();
             if (old.isPresent() && !ScheduleResource.of(old.get().toResource()).isOfRehearsals()) {
-                throw new Problem(
+                throw new CliException(
                         ExitCode.FAILED,
                         "Schedule '" + name + "' starts backups; nothing was changed.",
                         "Choose another name.");
             }
-            UUID id = old.map(ResourceView::id).orElseGet(Jobs::newId);
+            UUID id = old.map(ResourceView::id).orElseGet(JobCommandSupport::newId);
             Saved<ResourceView> stored =
                     cluster.write(api ->
                             api.putResource(
@@ -204,9 +204,9 @@ final class RehearseCommand extends ApiCommand {
 
         private ZoneId zone() {
             try {
-                return Zones.parse(zone);
+                return TimeZoneParser.parse(zone);
             } catch (FormatException e) {
-                throw new Problem(
+                throw new CliException(
                         ExitCode.USAGE,
                         "There is no time zone '" + zone + "'.",
                         "Name one such as UTC or Europe/Berlin.");
@@ -233,7 +233,7 @@ final class RehearseCommand extends ApiCommand {
         @Override
         public Integer call() {
             List<String> enrolled = List.of();
-            new Output(spec.commandLine().getOut(), spec.commandLine().getErr(), json)
+            new CommandOutput(spec.commandLine().getOut(), spec.commandLine().getErr(), json)
                     .result(
                             enrolled,
                             "This command is not needed any more: every node has its certificate for rehearsals. Nothing was changed.");

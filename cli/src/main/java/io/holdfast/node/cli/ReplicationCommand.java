@@ -42,7 +42,7 @@ final class ReplicationCommand {
         private boolean replace;
 
         @Override
-        int run(ClusterClient cluster, Output output) {
+        int run(ClusterClient cluster, CommandOutput output) {
             ReplicationResource row =
                     new ReplicationResource(Endpoint.parse(local), Endpoint.parse(remote));
             Optional<ResourceView> old =
@@ -52,7 +52,7 @@ final class ReplicationCommand {
             if (old.isPresent()
                     && !ReplicationResource.of(old.get().toResource()).equals(row)
                     && !replace) {
-                throw new Problem(
+                throw new CliException(
                         ExitCode.FAILED,
                         "Row "
                                 + show(ReplicationResource.of(old.get().toResource()))
@@ -79,10 +79,10 @@ final class ReplicationCommand {
             footer = {"", "Example: holdfast replication list"})
     static final class Listing extends ApiCommand {
         @Override
-        int run(ClusterClient cluster, Output output) {
+        int run(ClusterClient cluster, CommandOutput output) {
             List<ResourceView> rows =
                     cluster.read(api -> api.resources(Resource.Type.REPLICATION.word()));
-            Text.Table table = new Text.Table("LOCAL", "REMOTE");
+            CliFormat.Table table = new CliFormat.Table("LOCAL", "REMOTE");
             for (ResourceView view : rows) {
                 ReplicationResource row = ReplicationResource.of(view.toResource());
                 table.row(row.local().toString(), row.remote().toString());

@@ -42,7 +42,7 @@ import picocli.CommandLine.Parameters;
             "             --passphrase-file passphrase.txt"
         })
 final class RestoreCommand extends ApiCommand {
-    @Parameters(index = "0", paramLabel = "PIECE", description = PieceChoice.HELP)
+    @Parameters(index = "0", paramLabel = "PIECE", description = BackupSelector.HELP)
     private String what = "";
 
     @Option(
@@ -89,7 +89,7 @@ final class RestoreCommand extends ApiCommand {
             arity = "0..1",
             fallbackValue = "always",
             paramLabel = "WHICH",
-            preprocessor = Which.class,
+            preprocessor = OverwriteArgument.class,
             description =
                     "What to do with files that exist: replace them always, only those that are"
                             + " older than the backup's, only those that changed (other size or"
@@ -129,7 +129,7 @@ final class RestoreCommand extends ApiCommand {
     private @Nullable Path passphraseFile;
 
     /** Takes the next word for the option's only where it is one: it may also be the piece. */
-    static final class Which implements IParameterPreprocessor {
+    static final class OverwriteArgument implements IParameterPreprocessor {
         @Override
         public boolean preprocess(
                 Stack<String> args, CommandSpec command, ArgSpec option, Map<String, Object> info) {
@@ -143,9 +143,9 @@ final class RestoreCommand extends ApiCommand {
     }
 
     @Override
-    int run(ClusterClient cluster, Output output) throws Exception {
+    int run(ClusterClient cluster, CommandOutput output) throws Exception {
         if (until != null && at != null) {
-            throw new Problem(
+            throw new CliException(
                     ExitCode.USAGE,
                     "--at chooses a backup, and --until a moment between two.",
                     "Name one of them.");
@@ -153,12 +153,12 @@ final class RestoreCommand extends ApiCommand {
         Instant moment =
                 until == null
                         ? null
-                        : PointInTime.parse(until, Instant.now(), ZoneId.systemDefault())
+                        : TimeOptions.parse(until, Instant.now(), ZoneId.systemDefault())
                                 .truncatedTo(ChronoUnit.SECONDS);
-        PieceChoice choice =
+        BackupSelector choice =
                 moment == null
-                        ? PieceChoice.find(cluster, what, at)
-                        : LoggedChoice.find(cluster, what, moment);
+                        ? BackupSelector.find(cluster, what, at)
+                        : PitrBackupSelector.find(cluster, what, moment);
         String into = target(choice, moment);
         UUID piece = choice.piece().piece();
         String client = to == null ? choice.piece().client().toString() : to;
@@ -169,7 +169,7 @@ final class RestoreCommand extends ApiCommand {
         if (at != null || what.contains(":")) {
             output.note(
                     "From the backup of "
-                            + Text.time(choice.piece().backupTime())
+                            + CliFormat.time(choice.piece().backupTime())
                             + ", piece "
                             + piece
                             + ".");
@@ -178,17 +178,17 @@ final class RestoreCommand extends ApiCommand {
                 .ifPresent(newer ->
                         output.note(
                                 "The newer backup of "
-                                        + Text.time(newer.backupTime())
+                                        + CliFormat.time(newer.backupTime())
                                         + ", piece "
                                         + newer.piece()
                                         + ", is passed over: it is incomplete. To restore from it, name its id."));
         if (at == null && until == null && choice.isNamedByClient(what)) {
             noteStranded(cluster, choice.piece(), output);
         }
-        String grant = PieceGrant.make(cluster, piece, client, passphraseFile, output);
-        UUID id = Jobs.newId();
+        String grant = ReadGrantIssuer.make(cluster, piece, client, passphraseFile, output);
+        UUID id = JobCommandSupport.newId();
         JobView job =
-                Jobs.start(
+                JobCommandSupport.start(
                         cluster,
                         id,
                         api ->
@@ -205,19 +205,19 @@ final class RestoreCommand extends ApiCommand {
                                                 id,
                                                 grant)));
         if (waits) {
-            job = Jobs.await(cluster, job, output);
+            job = JobCommandSupport.await(cluster, job, output);
         }
-        output.result(job, Jobs.show(job));
-        return Jobs.exitCode(job);
+        output.result(job, JobCommandSupport.show(job));
+        return JobCommandSupport.exitCode(job);
     }
 
     /** A folder, or a named source with the moment to which its logs are played. */
-    private String target(PieceChoice choice, @Nullable Instant moment) {
+    private String target(BackupSelector choice, @Nullable Instant moment) {
         String into =
                 Optional.ofNullable(target)
                         .or(() -> choice.named().filter(s -> !s.isTree()).map(Source::toString))
                         .orElseThrow(() ->
-                                new Problem(
+                                new CliException(
                                         ExitCode.USAGE,
                                         "Missing required option: '--target=DIR'.",
                                         "Name the folder to restore into. A database needs none: CLIENT:postgres://orders."));
@@ -225,7 +225,7 @@ final class RestoreCommand extends ApiCommand {
             return into;
         }
         if (!Source.isNamed(into)) {
-            throw new Problem(
+            throw new CliException(
                     ExitCode.USAGE,
                     "--until plays the logs of a database, and " + into + " is a folder.",
                     "Name a database as the target, or choose a backup with --at.");
@@ -237,7 +237,8 @@ final class RestoreCommand extends ApiCommand {
     }
 
     /** Names the client's newest backup when only a lost site is known to have that. */
-    private static void noteStranded(ClusterClient cluster, PieceView chosen, Output output) {
+    private static void noteStranded(
+            ClusterClient cluster, PieceView chosen, CommandOutput output) {
         cluster.read(api -> api.lossLedger()).entries().stream()
                 .filter(e ->
                         chosen.client().equals(e.client()) && !chosen.piece().equals(e.piece()))
@@ -247,7 +248,7 @@ final class RestoreCommand extends ApiCommand {
                 .ifPresent(e ->
                         output.note(
                                 "A newer backup, of "
-                                        + Text.time(e.started())
+                                        + CliFormat.time(e.started())
                                         + ", was made at the lost site. See: holdfast loss-ledger"));
     }
 }

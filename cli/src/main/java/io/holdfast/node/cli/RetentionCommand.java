@@ -53,10 +53,11 @@ final class RetentionCommand {
         private boolean pieces;
 
         @Override
-        int run(ClusterClient cluster, Output output) {
+        int run(ClusterClient cluster, CommandOutput output) {
             RetentionView view = cluster.write(api -> api.retention());
             StringBuilder text = new StringBuilder();
-            Text.Table policies = new Text.Table("POLICY", "RETENTION", "AT DR", ">CLIENTS");
+            CliFormat.Table policies =
+                    new CliFormat.Table("POLICY", "RETENTION", "AT DR", ">CLIENTS");
             for (RetentionView.Policy policy : view.policies()) {
                 policies.row(
                         policy.name(),
@@ -65,17 +66,18 @@ final class RetentionCommand {
                                         ? "the same"
                                         : policy.retentionDr())
                                 + (policy.drMayExpireFirst() ? ", may go first" : ""),
-                        Text.count(policy.clients()));
+                        CliFormat.count(policy.clients()));
             }
             text.append(policies);
             if (pieces) {
-                Text.Table table =
-                        new Text.Table("PIECE", "CLIENT", "BACKED UP", "VERDICT", "REASON", "WHAT");
+                CliFormat.Table table =
+                        new CliFormat.Table(
+                                "PIECE", "CLIENT", "BACKED UP", "VERDICT", "REASON", "WHAT");
                 for (RetentionView.Piece piece : view.pieces()) {
                     table.row(
                             piece.piece().toString(),
                             piece.clientName(),
-                            Text.time(piece.backupTime()),
+                            CliFormat.time(piece.backupTime()),
                             verdict(piece),
                             piece.reason(),
                             piece.source());
@@ -90,15 +92,15 @@ final class RetentionCommand {
                                         p.sites().stream()
                                                 .anyMatch(s -> s.verdict().equals("EXPIRE")))
                                 .count();
-                text.append(Text.count(view.pieces().size()))
+                text.append(CliFormat.count(view.pieces().size()))
                         .append(" data pieces, ")
-                        .append(Text.count(due))
+                        .append(CliFormat.count(due))
                         .append(" expire with the next round")
                         .append(
                                 dueAtOne == 0
                                         ? ""
                                         : ", "
-                                                + Text.count(dueAtOne)
+                                                + CliFormat.count(dueAtOne)
                                                 + " of the others at one site")
                         .append(". Each of them: --pieces\n");
             }
@@ -123,10 +125,10 @@ final class RetentionCommand {
                     "Confirm that the leader's clock is right after it has jumped ahead, so that backups expire again.",
             footer = {"", "Example: holdfast retention confirm-clock"})
     static final class ConfirmClock extends ApiCommand {
-        @Mixin private Confirmation confirmation = new Confirmation();
+        @Mixin private ConfirmationOptions confirmation = new ConfirmationOptions();
 
         @Override
-        int run(ClusterClient cluster, Output output) {
+        int run(ClusterClient cluster, CommandOutput output) {
             confirmation.require(
                     cluster.context().name(),
                     "Backups will expire by the leader's present time. Check its date first.",
@@ -167,13 +169,13 @@ final class RetentionCommand {
                                 + " known to have it.")
         private boolean drMayExpireFirst;
 
-        @Mixin private Confirmation confirmation = new Confirmation();
+        @Mixin private ConfirmationOptions confirmation = new ConfirmationOptions();
 
         @Override
-        int run(ClusterClient cluster, Output output) {
+        int run(ClusterClient cluster, CommandOutput output) {
             Retention wanted = Retention.parse(retention);
             if (drMayExpireFirst && dr == null) {
-                throw new Problem(
+                throw new CliException(
                         ExitCode.USAGE,
                         "--dr-may-expire-first needs --dr.",
                         "See: holdfast retention set --help.");
@@ -184,7 +186,7 @@ final class RetentionCommand {
                             .filter(p -> p.name().equals(policy))
                             .findFirst()
                             .orElseThrow(() ->
-                                    new Problem(
+                                    new CliException(
                                             ExitCode.FAILED,
                                             "There is no policy '" + policy + "'.",
                                             "See: holdfast retention show."));
@@ -192,7 +194,8 @@ final class RetentionCommand {
             // Refused here already, before anybody is asked for a yes.
             String kept = kept(PolicyResource.of(changed.toResource()));
             String costs =
-                    Costs.of(cluster, new Requests.Changes(List.of(changed), List.of())).text();
+                    ImpactPreview.of(cluster, new Requests.Changes(List.of(changed), List.of()))
+                            .text();
             if (!costs.isEmpty()) {
                 output.note(costs.strip());
             }

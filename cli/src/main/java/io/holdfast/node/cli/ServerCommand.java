@@ -1,9 +1,9 @@
 package io.holdfast.node.cli;
 
-import io.holdfast.common.FileAccess;
+import io.holdfast.common.FileAccessCheck;
 import io.holdfast.node.config.MbrBoot;
 import io.holdfast.node.config.NodeConfig;
-import io.holdfast.node.config.OwnStore;
+import io.holdfast.node.config.NodeStoreBinding;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.Optional;
@@ -55,16 +55,16 @@ final class ServerCommand implements Callable<Integer> {
     public Integer call() throws Exception {
         Path yml = config;
         if (yml == null && mbr == null) {
-            throw new Problem(
+            throw new CliException(
                     ExitCode.USAGE,
                     "Which node? Name its configuration with --config, or an MBR" + " with --mbr.",
                     "See: holdfast server --help");
         }
         if (yml != null) {
-            FileAccess.requireReadable(yml);
+            FileAccessCheck.requireReadable(yml);
         }
         if (yml != null && !Files.isRegularFile(yml)) {
-            throw new Problem(
+            throw new CliException(
                     ExitCode.USAGE,
                     "There is no configuration " + yml + ".",
                     "Name the node.yml of the node: DIR/nodes/ID/node.yml.");
@@ -78,12 +78,12 @@ final class ServerCommand implements Callable<Integer> {
                 ServiceLoader.load(ServerRunner.class)
                         .findFirst()
                         .orElseThrow(() ->
-                                new Problem(
+                                new CliException(
                                         ExitCode.FAILED,
                                         "This build of holdfast has no server in it.",
                                         "Use the distribution folder of cluster-node."));
         if (lostStore != null) {
-            new OwnStore(complete).giveUp(lostStore);
+            new NodeStoreBinding(complete).giveUp(lostStore);
         }
         return runner.run(complete);
     }

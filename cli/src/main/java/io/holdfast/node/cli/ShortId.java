@@ -33,7 +33,7 @@ record ShortId(String text) {
         return among(
                 "data piece",
                 "holdfast pieces",
-                () -> PiecePages.all(cluster).map(PieceView::piece));
+                () -> PiecePaginator.all(cluster).map(PieceView::piece));
     }
 
     UUID job(ClusterClient cluster) {
@@ -51,7 +51,7 @@ record ShortId(String text) {
      *
      * @param listing the command that shows them
      * @param known not asked when all of the id was typed
-     * @throws Problem when none begins so, or several do
+     * @throws CliException when none begins so, or several do
      */
     UUID among(String what, String listing, Supplier<Stream<UUID>> known) {
         if (text.length() == PATTERN.length()) {
@@ -65,13 +65,13 @@ record ShortId(String text) {
                         .limit(5)
                         .toList();
         if (found.isEmpty()) {
-            throw new Problem(
+            throw new CliException(
                     ExitCode.FAILED,
                     "No " + what + " begins with " + text + ".",
                     "See: " + listing);
         }
         if (found.size() > 1) {
-            throw new Problem(
+            throw new CliException(
                     ExitCode.USAGE,
                     "More than one " + what + " begins with " + text + ".",
                     "Type more of it: " + String.join(", ", found));

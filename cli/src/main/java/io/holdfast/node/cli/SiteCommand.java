@@ -8,9 +8,9 @@ import io.holdfast.node.api.Saved;
 import io.holdfast.node.api.SiteApi;
 import io.holdfast.node.api.SitesView;
 import io.holdfast.node.api.StatusView;
-import io.holdfast.node.init.ClusterFiles;
+import io.holdfast.node.init.ClusterFolderLayout;
 import io.holdfast.node.init.ClusterPlan;
-import io.holdfast.node.init.Keepsakes;
+import io.holdfast.node.init.EscrowedFiles;
 import io.holdfast.node.init.MemberJoin;
 import io.holdfast.node.init.NodeEnrolment;
 import io.holdfast.standard.Endpoint;
@@ -20,8 +20,8 @@ import io.holdfast.standard.MbrFormat;
 import io.holdfast.standard.NodeAddress;
 import io.holdfast.standard.Site;
 import io.holdfast.transport.auth.CertificateAuthority;
-import io.holdfast.transport.join.Newcomer;
-import io.holdfast.transport.join.Token;
+import io.holdfast.transport.join.JoinClient;
+import io.holdfast.transport.join.JoinToken;
 import java.io.IOException;
 import java.net.InetSocketAddress;
 import java.nio.file.Files;
@@ -76,38 +76,38 @@ final class SiteCommand {
                         "Name or address by which all machines reach it. For dr as many as site local has; the first serves catalog and storage.")
         private List<String> hosts = List.of();
 
-        @Mixin private Members members = new Members();
-        @Mixin private Validity validity = new Validity();
+        @Mixin private MemberIssuerOptions members = new MemberIssuerOptions();
+        @Mixin private InviteExpiryOption validity = new InviteExpiryOption();
 
         @Option(
                 names = "--folder",
                 description = "Write the nodes' folders here instead, to be carried there.")
         private boolean folder;
 
-        private record Added(@JsonUnwrapped SitesView sites, List<JoinLine> join) {}
+        private record Added(@JsonUnwrapped SitesView sites, List<JoinCommandLine> join) {}
 
         /** Joins here in the node's place. @return its {@code node.yml} */
-        static Path write(Path dir, String node, JoinLine line, Output output)
+        static Path write(Path dir, String node, JoinCommandLine line, CommandOutput output)
                 throws IOException, ConfigException {
-            Path home = ClusterFiles.node(dir, node);
+            Path home = ClusterFolderLayout.node(dir, node);
             if (Files.exists(home)) {
                 Files.move(
                         home, home.resolveSibling(node + ".before-" + System.currentTimeMillis()));
             }
-            Newcomer newcomer = new Newcomer(Token.parse(line.token()), dir, output::note);
+            JoinClient client = new JoinClient(JoinToken.parse(line.token()), dir, output::note);
             Path config =
-                    new MemberJoin(newcomer.claim(), InstantSource.system(), new SecureRandom())
+                    new MemberJoin(client.claim(), InstantSource.system(), new SecureRandom())
                             .node(dir);
-            newcomer.done().ifPresent(output::note);
+            client.done().ifPresent(output::note);
             return config;
         }
 
         @Override
-        int run(ClusterClient cluster, Output output) throws IOException, ConfigException {
+        int run(ClusterClient cluster, CommandOutput output) throws IOException, ConfigException {
             Site added = Site.ofWord(site);
             InitCommand.requireHosts("--host", hosts, "");
             if (hosts.isEmpty()) {
-                throw new Problem(
+                throw new CliException(
                         ExitCode.USAGE, "--host names no host.", "See: holdfast site add --help");
             }
             List<String> names = hosts.stream().map(h -> Endpoint.ofHost(h).host()).toList();
@@ -122,14 +122,14 @@ final class SiteCommand {
                 }
             }
             CertificateAuthority issuer = members.open(dir);
-            Keepsakes sealed = members.sealed(dir);
-            Inviting inviting = new Inviting(cluster, validity);
+            EscrowedFiles sealed = members.sealed(dir);
+            InvitationIssuer inviting = new InvitationIssuer(cluster, validity);
             Saved<Mbr> saved = change(cluster, new SiteApi.SiteChange(added.word(), names));
             StringBuilder text = new StringBuilder("Site " + added.word() + " is added. ");
             text.append(folder ? "Bring each folder to its machine, and start it there:\n" : "");
-            List<JoinLine> lines = new ArrayList<>();
+            List<JoinCommandLine> lines = new ArrayList<>();
             for (NodeAddress node : saved.result().nodes(added)) {
-                JoinLine line =
+                JoinCommandLine line =
                         inviting.node(node.id(), added, node.host(), issuer, sealed, true).result();
                 if (folder) {
                     text.append(
@@ -164,10 +164,10 @@ final class SiteCommand {
         @Parameters(index = "0", paramLabel = "SITE", description = "witness or dr.")
         private String site = "";
 
-        @Mixin private Confirmation confirmation = new Confirmation();
+        @Mixin private ConfirmationOptions confirmation = new ConfirmationOptions();
 
         @Override
-        int run(ClusterClient cluster, Output output) {
+        int run(ClusterClient cluster, CommandOutput output) {
             Site removed = Site.ofWord(site);
             if (removed != Site.LOCAL) {
                 confirmation.require(
@@ -192,7 +192,7 @@ final class SiteCommand {
                                     listed.stream())
                             .distinct()
                             .toList();
-            Revoking.revoke(
+            RevokeSupport.revoke(
                     cluster,
                     nodes.stream().flatMap(n -> NodeEnrolment.subjects(n).stream()).toList(),
                     "site removed: " + confirmation.reason());
@@ -222,10 +222,10 @@ final class SiteCommand {
         @Parameters(index = "0", paramLabel = "SITE", description = "local or dr.")
         private String site = "";
 
-        @Mixin private Confirmation confirmation = new Confirmation();
+        @Mixin private ConfirmationOptions confirmation = new ConfirmationOptions();
 
         @Override
-        int run(ClusterClient cluster, Output output) {
+        int run(ClusterClient cluster, CommandOutput output) {
             Site lost = Site.ofWord(site);
             confirmation.require(
                     cluster.context().name(),

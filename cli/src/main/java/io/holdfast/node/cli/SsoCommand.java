@@ -2,8 +2,8 @@ package io.holdfast.node.cli;
 
 import io.holdfast.node.api.ResourceView;
 import io.holdfast.node.api.Saved;
-import io.holdfast.node.init.Pass;
-import io.holdfast.node.init.SignOn;
+import io.holdfast.node.init.AccountToken;
+import io.holdfast.node.init.SsoConfig;
 import io.holdfast.standard.Resource;
 import io.holdfast.transport.pki.Pem;
 import java.io.IOException;
@@ -27,7 +27,7 @@ import picocli.CommandLine.Parameters;
         footer = {"", "Example: holdfast sso show"})
 final class SsoCommand {
     /** The option that says for whom. */
-    static final class Door {
+    static final class AudienceOption {
         @Option(
                 names = "--portal",
                 description =
@@ -37,14 +37,14 @@ final class SsoCommand {
 
     private static Optional<ResourceView> recorded(ClusterClient cluster, boolean portal) {
         return cluster.read(api -> api.resources(Resource.Type.SIGN_ON.word())).stream()
-                .filter(r -> r.name().equals(SignOn.name(portal)))
+                .filter(r -> r.name().equals(SsoConfig.name(portal)))
                 .findFirst();
     }
 
     static ResourceView required(ClusterClient cluster, boolean portal) {
         return recorded(cluster, portal)
                 .orElseThrow(() ->
-                        new Problem(
+                        new CliException(
                                 ExitCode.FAILED,
                                 portal
                                         ? "The portals have no single sign-on."
@@ -52,14 +52,15 @@ final class SsoCommand {
                                 "See: holdfast sso set --help"));
     }
 
-    private static String text(SignOn provider, ClusterClient cluster, boolean portal) {
+    private static String text(SsoConfig provider, ClusterClient cluster, boolean portal) {
         Stream<String> doors =
                 portal
                         ? PortalCommand.addresses(cluster).stream()
-                        : cluster.context().nodes().stream().map(n -> Pass.console(n.rest()));
+                        : cluster.context().nodes().stream()
+                                .map(n -> AccountToken.console(n.rest()));
         return "People sign in at %s, where this cluster is client %s. They are known by the claim %s.%nAllow these redirect addresses there, under the names that browsers use:%n"
                         .formatted(provider.issuer(), provider.client(), provider.nameClaim())
-                + doors.map(door -> "  " + door + SignOn.WAY_BACK + "\n")
+                + doors.map(door -> "  " + door + SsoConfig.WAY_BACK + "\n")
                         .collect(Collectors.joining())
                 + (provider.knowsByMail()
                         ? "The provider must mark addresses as verified. By default, Entra ID and authentik do not: use --name-claim oid for the first, sub for the second.\n"
@@ -119,46 +120,47 @@ final class SsoCommand {
                         "The authority that certifies the provider, in PEM. Default: a public one.")
         private @Nullable Path authority;
 
-        @Mixin private Door door = new Door();
+        @Mixin private AudienceOption door = new AudienceOption();
 
         @Override
-        int run(ClusterClient cluster, Output output) throws IOException {
+        int run(ClusterClient cluster, CommandOutput output) throws IOException {
             String pem = authority == null ? "" : Pem.text(Pem.readCertificates(authority));
             if (pem.length() > MAX_PEM_BYTES) {
-                throw new Problem(
+                throw new CliException(
                         ExitCode.USAGE,
                         authority + " has too many certificates.",
                         "Name a file with the provider's authority alone.");
             }
-            SignOn open = new SignOn(issuer, client, "", nameClaim, keyClaim, pem);
+            SsoConfig open = new SsoConfig(issuer, client, "", nameClaim, keyClaim, pem);
             if (recorded(cluster, !door.portal)
-                    .filter(other -> SignOn.of(other.info()).isSameClient(open))
+                    .filter(other -> SsoConfig.of(other.info()).isSameClient(open))
                     .isPresent()) {
-                throw new Problem(
+                throw new CliException(
                         ExitCode.USAGE,
                         "Console and portals must not be the same client of the provider: a stolen portal could catch an administrator's code.",
                         "Make another client there, and name it with --client-id.");
             }
-            Accounts accounts = new Accounts(cluster);
-            SignOn next =
+            AccountSupport accounts = new AccountSupport(cluster);
+            SsoConfig next =
                     secretFile == null
                             ? open
                             : open.withSecret(
-                                    Accounts.secret(secretFile),
+                                    AccountSupport.secret(secretFile),
                                     accounts.nodesKey(),
                                     new SecureRandom());
             Optional<ResourceView> old = recorded(cluster, door.portal);
             ResourceView view =
                     ResourceView.of(
                             next.toResource(
-                                    old.map(ResourceView::id).orElseGet(Jobs::newId), door.portal),
+                                    old.map(ResourceView::id).orElseGet(JobCommandSupport::newId),
+                                    door.portal),
                             -1);
             Saved<ResourceView> saved = cluster.write(api -> api.putResource(view));
             boolean another =
-                    old.filter(o -> !SignOn.of(o.info()).binding().equals(next.binding()))
+                    old.filter(o -> !SsoConfig.of(o.info()).binding().equals(next.binding()))
                             .isPresent();
             output.saved(
-                    saved.with(saved.result().without(SignOn.SECRET)),
+                    saved.with(saved.result().without(SsoConfig.SECRET)),
                     text(next, cluster, door.portal)
                             + (another
                                     ? "Users of the provider before cannot sign in until: holdfast user set NAME --sso WHO"
@@ -173,12 +175,12 @@ final class SsoCommand {
             description = "Show the provider, and what it has to know.",
             footer = {"", "Example: holdfast sso show --json"})
     static final class Show extends ApiCommand {
-        @Mixin private Door door = new Door();
+        @Mixin private AudienceOption door = new AudienceOption();
 
         @Override
-        int run(ClusterClient cluster, Output output) {
+        int run(ClusterClient cluster, CommandOutput output) {
             ResourceView view = required(cluster, door.portal);
-            output.result(view, text(SignOn.of(view.info()), cluster, door.portal));
+            output.result(view, text(SsoConfig.of(view.info()), cluster, door.portal));
             return ExitCode.DONE;
         }
     }
@@ -189,10 +191,10 @@ final class SsoCommand {
             description = "Turn single sign-on off. Its users stay, and cannot sign in again.",
             footer = {"", "Example: holdfast sso remove"})
     static final class Remove extends ApiCommand {
-        @Mixin private Door door = new Door();
+        @Mixin private AudienceOption door = new AudienceOption();
 
         @Override
-        int run(ClusterClient cluster, Output output) {
+        int run(ClusterClient cluster, CommandOutput output) {
             UUID id = required(cluster, door.portal).id();
             output.saved(
                     cluster.write(api -> api.deleteResource(id)),

@@ -28,7 +28,7 @@ final class StatusCommand extends ApiCommand {
     private static final int MOST_CLIENTS = 50;
 
     @Override
-    int run(ClusterClient cluster, Output output) {
+    int run(ClusterClient cluster, CommandOutput output) {
         StatusView status = cluster.read(api -> api.status());
         output.result(status, show(status));
         return status.needs().isEmpty() ? ExitCode.DONE : ExitCode.NEEDS;
@@ -42,7 +42,7 @@ final class StatusCommand extends ApiCommand {
                 + "; "
                 + (s.level() == null
                         ? "level unknown here: ask the leader of site " + s.activeSite()
-                        : s.level() + Text.atRisk(s.rpoAtRisk()))
+                        : s.level() + CliFormat.atRisk(s.rpoAtRisk()))
                 + "\n";
     }
 
@@ -73,7 +73,7 @@ final class StatusCommand extends ApiCommand {
                         String.format(
                                 Locale.ROOT,
                                 "! And %s more of this kind, %s. Next: holdfast status --json%n",
-                                Text.count(needs.size() - MOST),
+                                CliFormat.count(needs.size() - MOST),
                                 kind));
             }
         });
@@ -108,8 +108,8 @@ final class StatusCommand extends ApiCommand {
                                 ? " when site " + s.activeSite() + " was last heard"
                                 : s.replicationSince() == null
                                         ? ""
-                                        : " since " + Text.time(s.replicationSince()),
-                        Text.seconds(s.rpoSeconds()),
+                                        : " since " + CliFormat.time(s.replicationSince()),
+                        CliFormat.seconds(s.rpoSeconds()),
                         s.openJobs(),
                         s.openJobs() == 1 ? "" : "s",
                         s.unprotectedPieces(),
@@ -133,28 +133,29 @@ final class StatusCommand extends ApiCommand {
             text.append(note).append('\n');
         }
         text.append('\n').append(NodeCommand.table(s.members()));
-        Text.Table stores =
-                new Text.Table("STORAGE", "SITE", "STATE", ">PACKS", ">CHUNKS", ">FREE");
+        CliFormat.Table stores =
+                new CliFormat.Table("STORAGE", "SITE", "STATE", ">PACKS", ">CHUNKS", ">FREE");
         for (StatusView.Store store : s.stores()) {
             stores.row(
                     store.endpoint(),
                     store.site(),
                     !store.reachable() ? "no answer" : isDamaged(s, store) ? "DAMAGED" : "ok",
-                    Text.bytes(store.packBytes()),
-                    Text.count(store.chunks()),
-                    Text.bytes(store.freeBytes()));
+                    CliFormat.bytes(store.packBytes()),
+                    CliFormat.count(store.chunks()),
+                    CliFormat.bytes(store.freeBytes()));
         }
         if (!stores.isEmpty()) {
             text.append('\n').append(stores);
         }
-        Text.Table catalogs = new Text.Table("CATALOG", "SITE", "ENDPOINT", "STATE", ">PIECES");
+        CliFormat.Table catalogs =
+                new CliFormat.Table("CATALOG", "SITE", "ENDPOINT", "STATE", ">PIECES");
         for (StatusView.CatalogState c : s.catalogs()) {
             catalogs.row(
                     c.name(),
                     c.site(),
                     c.endpoint(),
                     c.reachable() ? "ok" : "no answer",
-                    Text.count(c.pieces()));
+                    CliFormat.count(c.pieces()));
         }
         if (!catalogs.isEmpty()) {
             text.append('\n').append(catalogs);
@@ -162,7 +163,7 @@ final class StatusCommand extends ApiCommand {
         if (s.clients().size() > MOST_CLIENTS) {
             return text.append('\n').append(counted(s.clients())).toString();
         }
-        Text.Table clients = new Text.Table("CLIENT", "CATEGORY", "STATE", "ADDRESS", "");
+        CliFormat.Table clients = new CliFormat.Table("CLIENT", "CATEGORY", "STATE", "ADDRESS", "");
         for (StatusView.ClientState c : s.clients()) {
             clients.row(
                     c.name(),
@@ -182,11 +183,11 @@ final class StatusCommand extends ApiCommand {
         Map<String, Long> states = new TreeMap<>();
         clients.forEach(client -> states.merge(client.state(), 1L, Long::sum));
         return states.entrySet().stream()
-                .map(state -> Text.count(state.getValue()) + " " + state.getKey())
+                .map(state -> CliFormat.count(state.getValue()) + " " + state.getKey())
                 .collect(
                         Collectors.joining(
                                 ", ",
-                                Text.count(clients.size()) + " clients: ",
+                                CliFormat.count(clients.size()) + " clients: ",
                                 ". See: holdfast client list\n"));
     }
 

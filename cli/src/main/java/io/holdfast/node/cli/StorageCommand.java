@@ -6,7 +6,7 @@ import io.holdfast.node.api.Requests;
 import io.holdfast.node.api.Saved;
 import io.holdfast.node.api.StorageView;
 import io.holdfast.node.config.NodeConfig;
-import io.holdfast.node.config.OwnStore;
+import io.holdfast.node.config.NodeStoreBinding;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.List;
@@ -47,7 +47,7 @@ final class StorageCommand {
             footer = {"", "Example: holdfast storage list"})
     static final class Listing extends ApiCommand {
         @Override
-        int run(ClusterClient cluster, Output output) {
+        int run(ClusterClient cluster, CommandOutput output) {
             List<StorageView> storages = cluster.write(api -> api.storages());
             output.result(storages, show(storages));
             return ExitCode.DONE;
@@ -87,11 +87,11 @@ final class StorageCommand {
         @Override
         public Integer call() throws IOException, ConfigException {
             NodeConfig config = NodeConfig.load(file);
-            OwnStore own = new OwnStore(config);
+            NodeStoreBinding own = new NodeStoreBinding(config);
             own.giveUp(store);
             // After a wrong id it still misses its store, and this names the right one.
             own.requirePresent();
-            new Output(spec.commandLine().getOut(), spec.commandLine().getErr(), json)
+            new CommandOutput(spec.commandLine().getOut(), spec.commandLine().getErr(), json)
                     .result(
                             Map.of("node", config.node(), "store", store),
                             "Node "
@@ -115,10 +115,10 @@ final class StorageCommand {
         @Option(names = "--force", description = "Although its own store still answers.")
         private boolean force;
 
-        @Mixin private Confirmation confirmation = new Confirmation();
+        @Mixin private ConfirmationOptions confirmation = new ConfirmationOptions();
 
         @Override
-        int run(ClusterClient cluster, Output output) {
+        int run(ClusterClient cluster, CommandOutput output) {
             confirmation.require(
                     cluster.context().name(),
                     "Jobs of storage " + device + " use the other site's store from now on.",
@@ -154,7 +154,7 @@ final class StorageCommand {
         private long waitSeconds;
 
         @Override
-        int run(ClusterClient cluster, Output output) throws InterruptedException {
+        int run(ClusterClient cluster, CommandOutput output) throws InterruptedException {
             Requests.StorageMove request =
                     new Requests.StorageMove(device, false, cluster.context().operator(), "");
             long deadline = System.nanoTime() + TimeUnit.SECONDS.toNanos(waitSeconds);
@@ -177,8 +177,9 @@ final class StorageCommand {
     }
 
     static String show(List<StorageView> storages) {
-        Text.Table table =
-                new Text.Table("STORAGE", "ADDRESS", "USES", "SITE", "STORE", ">CHUNKS", ">BYTES");
+        CliFormat.Table table =
+                new CliFormat.Table(
+                        "STORAGE", "ADDRESS", "USES", "SITE", "STORE", ">CHUNKS", ">BYTES");
         StringBuilder notes = new StringBuilder();
         for (StorageView s : storages) {
             row(table, s, s.home());
@@ -186,7 +187,9 @@ final class StorageCommand {
                 row(table, s, s.other());
             }
             if (s.since() != null) {
-                notes.append(s.device()).append(" is lost since ").append(Text.time(s.since()));
+                notes.append(s.device())
+                        .append(" is lost since ")
+                        .append(CliFormat.time(s.since()));
                 notes.append(": ").append(s.reason()).append('\n');
             }
             if (s.piecesMissing() > 0) {
@@ -204,14 +207,14 @@ final class StorageCommand {
         return table.toString() + notes;
     }
 
-    private static void row(Text.Table table, StorageView s, StorageView.Store store) {
+    private static void row(CliFormat.Table table, StorageView s, StorageView.Store store) {
         table.row(
                 s.device(),
                 s.storage(),
                 store.site().equals(s.servedAt()) ? "this" : "",
                 store.site(),
                 store.reachable() ? store.endpoint() : store.endpoint() + " no answer",
-                Text.count(store.chunks()),
-                Text.bytes(store.bytes()));
+                CliFormat.count(store.chunks()),
+                CliFormat.bytes(store.bytes()));
     }
 }

@@ -5,7 +5,7 @@ import io.holdfast.node.api.Saved;
 import io.holdfast.node.api.SiteApi;
 import io.holdfast.node.api.StatusView;
 import io.holdfast.node.config.NodeConfig;
-import io.holdfast.node.init.Keepsakes;
+import io.holdfast.node.init.EscrowedFiles;
 import io.holdfast.node.init.NodeEnrolment;
 import io.holdfast.standard.Endpoint;
 import io.holdfast.standard.Site;
@@ -22,7 +22,7 @@ import picocli.CommandLine.Parameters;
 final class StorageNodeCommands {
     private StorageNodeCommands() {}
 
-    private record Changed(String node, String site, List<JoinLine> join) {}
+    private record Changed(String node, String site, List<JoinCommandLine> join) {}
 
     /** Adds one. */
     @Command(
@@ -52,8 +52,8 @@ final class StorageNodeCommands {
         @Option(names = "--site", paramLabel = "local|dr", description = "Default: local.")
         private String site = Site.LOCAL.word();
 
-        @Mixin private Members members = new Members();
-        @Mixin private Validity validity = new Validity();
+        @Mixin private MemberIssuerOptions members = new MemberIssuerOptions();
+        @Mixin private InviteExpiryOption validity = new InviteExpiryOption();
 
         @Option(
                 names = "--folder",
@@ -61,9 +61,9 @@ final class StorageNodeCommands {
         private boolean folder;
 
         @Override
-        int run(ClusterClient cluster, Output output) throws IOException, ConfigException {
+        int run(ClusterClient cluster, CommandOutput output) throws IOException, ConfigException {
             if (!role.equals(NodeConfig.STORAGE)) {
-                throw new Problem(
+                throw new CliException(
                         ExitCode.USAGE,
                         "A node of role " + role + " cannot be added: those are a site's quorum.",
                         "Say --role storage; or see: holdfast site add --help");
@@ -73,12 +73,12 @@ final class StorageNodeCommands {
             String name = Endpoint.ofHost(host).host();
             Path dir = members.clusterDir(cluster.context().clusterDir());
             CertificateAuthority issuer = members.open(dir);
-            Keepsakes sealed = members.sealed(dir);
-            Inviting inviting = new Inviting(cluster, validity);
+            EscrowedFiles sealed = members.sealed(dir);
+            InvitationIssuer inviting = new InvitationIssuer(cluster, validity);
             Saved<?> saved =
                     SiteCommand.change(
                             cluster, new SiteApi.SiteChange(at.word(), List.of(name), node));
-            JoinLine line = inviting.node(node, at, name, issuer, sealed, true).result();
+            JoinCommandLine line = inviting.node(node, at, name, issuer, sealed, true).result();
             output.saved(
                     saved.with(new Changed(node, at.word(), folder ? List.of() : List.of(line))),
                     "Storage node "
@@ -109,17 +109,17 @@ final class StorageNodeCommands {
         @Parameters(index = "0", paramLabel = "NODE", description = "See: holdfast node list.")
         private String node = "";
 
-        @Mixin private Confirmation confirmation = new Confirmation();
+        @Mixin private ConfirmationOptions confirmation = new ConfirmationOptions();
 
         @Override
-        int run(ClusterClient cluster, Output output) {
+        int run(ClusterClient cluster, CommandOutput output) {
             StatusView.Member member = NodeCommand.named(cluster.read(api -> api.status()), node);
             confirmation.require(
                     cluster.context().name(), "Node " + node + " is refused from then on.", output);
             Saved<?> saved =
                     SiteCommand.change(
                             cluster, new SiteApi.SiteChange(member.site(), List.of(), node));
-            Revoking.revoke(
+            RevokeSupport.revoke(
                     cluster,
                     NodeEnrolment.subjects(node),
                     "node removed: " + confirmation.reason());

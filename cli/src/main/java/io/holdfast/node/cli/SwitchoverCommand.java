@@ -49,16 +49,16 @@ final class SwitchoverCommand extends ApiCommand {
             })
     private Duration barrier = Duration.ZERO;
 
-    @Mixin private Confirmation confirmation = new Confirmation();
+    @Mixin private ConfirmationOptions confirmation = new ConfirmationOptions();
 
     @Override
-    int run(ClusterClient cluster, Output output) {
+    int run(ClusterClient cluster, CommandOutput output) {
         Site site = Site.ofWord(to);
         if (site == Site.WITNESS) {
-            throw new Problem(
+            throw new CliException(
                     ExitCode.USAGE, "The witness cannot be active.", "Use --to local or --to dr.");
         }
-        UUID operation = Jobs.newId();
+        UUID operation = JobCommandSupport.newId();
         int drainSeconds = Math.toIntExact(drain.toSeconds());
         int barrierSeconds = Math.toIntExact(barrier.toSeconds());
         // Says what is wrong before anybody is asked to confirm it.
@@ -81,12 +81,12 @@ final class SwitchoverCommand extends ApiCommand {
                         operation,
                         drainSeconds,
                         barrierSeconds);
-        MoveSteps steps = new MoveSteps(operation, output);
+        FailoverProgress steps = new FailoverProgress(operation, output);
         SwitchoverView view =
                 cluster.write(api ->
                         steps.tellDuring(
                                 api, () -> api.switchover(request), SwitchoverView::steps));
-        output.result(view, Failovers.show(view));
+        output.result(view, FailoverPrinter.show(view));
         return ExitCode.DONE;
     }
 }

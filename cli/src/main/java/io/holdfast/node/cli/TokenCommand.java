@@ -3,10 +3,10 @@ package io.holdfast.node.cli;
 import io.holdfast.node.api.AccountView;
 import io.holdfast.node.api.Moment;
 import io.holdfast.node.api.Saved;
-import io.holdfast.node.init.Account;
+import io.holdfast.node.init.AccountToken;
 import io.holdfast.node.init.ClusterInit;
-import io.holdfast.node.init.Pass;
-import io.holdfast.node.init.Seal;
+import io.holdfast.node.init.SealingKey;
+import io.holdfast.node.init.UserAccount;
 import io.holdfast.standard.Rights;
 import io.holdfast.standard.TimeSpan;
 import java.io.IOException;
@@ -33,7 +33,7 @@ import picocli.CommandLine.Parameters;
         footer = {"", "Example: holdfast token add grafana --role viewer"})
 final class TokenCommand {
     private static String account(String name) {
-        return name.startsWith(Account.TOKEN_PREFIX) ? name : Account.TOKEN_PREFIX + name;
+        return name.startsWith(UserAccount.TOKEN_PREFIX) ? name : UserAccount.TOKEN_PREFIX + name;
     }
 
     /** Adds a token. */
@@ -55,7 +55,7 @@ final class TokenCommand {
                 names = "--role",
                 required = true,
                 paramLabel = "ROLE",
-                description = Accounts.ROLES)
+                description = AccountSupport.ROLES)
         private String role = "";
 
         @Option(
@@ -64,35 +64,35 @@ final class TokenCommand {
                 description = "For how long it works; at most 730d. Default: 90d.")
         private String valid = "90d";
 
-        @Mixin private Members members = new Members();
+        @Mixin private MemberIssuerOptions members = new MemberIssuerOptions();
 
         @Override
-        int run(ClusterClient cluster, Output output) throws IOException {
+        int run(ClusterClient cluster, CommandOutput output) throws IOException {
             Rights rights = Rights.parse(role);
             OperatorCommand.noteEmptyScopes(cluster, rights, output);
             Duration life = TimeSpan.parse(valid);
             if (!life.isPositive() || life.compareTo(ClusterInit.MEMBER_VALIDITY) > 0) {
-                throw new Problem(
+                throw new CliException(
                         ExitCode.USAGE,
                         "A token cannot work for " + valid + ".",
                         "Give --valid a time of at most 730d.");
             }
-            Accounts accounts = new Accounts(cluster);
+            AccountSupport accounts = new AccountSupport(cluster);
             accounts.requireFree(account(name));
-            Accounts.Fresh fresh =
+            AccountSupport.Fresh fresh =
                     accounts.fresh(
                             account(name),
                             Optional.empty(),
                             members.open(cluster.context().clusterDir()).giving(rights),
                             life);
             SecureRandom random = new SecureRandom();
-            Pass pass = new Pass(fresh.account().id(), Seal.random(random));
+            AccountToken pass = new AccountToken(fresh.account().id(), SealingKey.random(random));
             Saved<AccountView> saved =
                     accounts.add(
                             fresh.account()
                                     .underToken(pass, fresh.wallet().withoutShares(), random));
             Moment until = saved.result().until();
-            String api = Pass.console(accounts.best()) + "/api/v1";
+            String api = AccountToken.console(accounts.best()) + "/api/v1";
             output.saved(
                     saved.with(
                             new TreeMap<>(
@@ -106,7 +106,7 @@ final class TokenCommand {
                                             "api",
                                             api))),
                     "This token is %s until %s. It is shown only now:%n%n  %s%n%nSend it in the header 'Authorization: Bearer TOKEN', as to %s/status"
-                            .formatted(rights.title(), Text.time(until), pass.print(), api));
+                            .formatted(rights.title(), CliFormat.time(until), pass.print(), api));
             return ExitCode.DONE;
         }
     }
@@ -118,9 +118,9 @@ final class TokenCommand {
             footer = {"", "Example: holdfast token list --json"})
     static final class Listing extends ApiCommand {
         @Override
-        int run(ClusterClient cluster, Output output) {
-            List<AccountView> tokens = new Accounts(cluster).tokens();
-            output.result(tokens, Accounts.table("token", tokens));
+        int run(ClusterClient cluster, CommandOutput output) {
+            List<AccountView> tokens = new AccountSupport(cluster).tokens();
+            output.result(tokens, AccountSupport.table("token", tokens));
             return ExitCode.DONE;
         }
     }
@@ -134,12 +134,12 @@ final class TokenCommand {
         @Parameters(index = "0", paramLabel = "NAME", description = "See: holdfast token list.")
         private String name = "";
 
-        @Mixin private Confirmation confirmation = new Confirmation();
+        @Mixin private ConfirmationOptions confirmation = new ConfirmationOptions();
 
         @Override
-        int run(ClusterClient cluster, Output output) {
-            Accounts accounts = new Accounts(cluster);
-            AccountView token = Accounts.named(accounts.tokens(), "token", account(name));
+        int run(ClusterClient cluster, CommandOutput output) {
+            AccountSupport accounts = new AccountSupport(cluster);
+            AccountView token = AccountSupport.named(accounts.tokens(), "token", account(name));
             confirmation.require(
                     cluster.context().name(),
                     "Scripts that use " + token.name() + " will be refused.",

@@ -44,9 +44,9 @@ final class UndeleteCommand extends ApiCommand {
     private String reason = "";
 
     @Override
-    int run(ClusterClient cluster, Output output) {
+    int run(ClusterClient cluster, CommandOutput output) {
         if (all && !typed.isEmpty()) {
-            throw new Problem(
+            throw new CliException(
                     ExitCode.USAGE, "Both --all and ids are given.", "Leave one of them out.");
         }
         if (typed.isEmpty()) {
@@ -73,7 +73,7 @@ final class UndeleteCommand extends ApiCommand {
     }
 
     /** As many at once as a request takes; when one fails, those before it stay taken back. */
-    private int takeBack(ClusterClient cluster, Output output, List<UUID> ids) {
+    private int takeBack(ClusterClient cluster, CommandOutput output, List<UUID> ids) {
         List<EndingView> stay = new ArrayList<>();
         List<UUID> left = ids;
         Saved<List<EndingView>> saved;
@@ -101,10 +101,14 @@ final class UndeleteCommand extends ApiCommand {
     }
 
     private static String show(List<EndingView> endings, String when) {
-        Text.Table table = new Text.Table("ID", "WHAT", when, "BY", "REASON");
+        CliFormat.Table table = new CliFormat.Table("ID", "WHAT", when, "BY", "REASON");
         for (EndingView one : endings) {
             table.row(
-                    one.id().toString(), one.what(), Text.time(one.due()), one.who(), one.reason());
+                    one.id().toString(),
+                    one.what(),
+                    CliFormat.time(one.due()),
+                    one.who(),
+                    one.reason());
         }
         return table.toString();
     }

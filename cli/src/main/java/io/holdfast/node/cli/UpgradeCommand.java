@@ -24,9 +24,9 @@ final class UpgradeCommand extends ApiCommand {
     private boolean check;
 
     @Override
-    int run(ClusterClient cluster, Output output) {
+    int run(ClusterClient cluster, CommandOutput output) {
         if (!check) {
-            throw new Problem(
+            throw new CliException(
                     ExitCode.USAGE,
                     "Holdfast does not replace its own programs: install the new package on each node.",
                     "Which one is next: holdfast upgrade --check");
@@ -45,7 +45,7 @@ final class UpgradeCommand extends ApiCommand {
     }
 
     private static String show(UpgradePlan plan) {
-        Text.Table table = new Text.Table("NODE", "SITE", "RUNS");
+        CliFormat.Table table = new CliFormat.Table("NODE", "SITE", "RUNS");
         plan.nodes()
                 .forEach(n ->
                         table.row(

@@ -2,11 +2,11 @@ package io.holdfast.node.cli;
 
 import io.holdfast.node.api.AccountView;
 import io.holdfast.node.api.Saved;
-import io.holdfast.node.init.Account;
+import io.holdfast.node.init.AccountToken;
 import io.holdfast.node.init.ClusterInit;
-import io.holdfast.node.init.Pass;
-import io.holdfast.node.init.Seal;
-import io.holdfast.node.init.SignOn;
+import io.holdfast.node.init.SealingKey;
+import io.holdfast.node.init.SsoConfig;
+import io.holdfast.node.init.UserAccount;
 import io.holdfast.standard.Rights;
 import io.holdfast.standard.TimeSpan;
 import io.holdfast.transport.auth.CertificateAuthority;
@@ -39,7 +39,7 @@ import picocli.CommandLine.Parameters;
         footer = {"", "Example: holdfast user add ada --role dr-operator"})
 final class UserCommand {
     /** The options that say what opens a new key. */
-    static final class Opening {
+    static final class CredentialOptions {
         @Option(
                 names = "--password-file",
                 paramLabel = "FILE",
@@ -54,28 +54,31 @@ final class UserCommand {
                         "No password: signs in as this person of the provider. See: holdfast sso set.")
         private @Nullable String who;
 
-        @Mixin private Validity validity = new Validity();
+        @Mixin private InviteExpiryOption validity = new InviteExpiryOption();
 
         /** Seals a new account, has it written, and says how its owner gets in. */
         int give(
-                Accounts.Fresh fresh,
+                AccountSupport.Fresh fresh,
                 ClusterClient cluster,
-                Accounts accounts,
-                Function<Account, Saved<AccountView>> write,
-                Output output)
+                AccountSupport accounts,
+                Function<UserAccount, Saved<AccountView>> write,
+                CommandOutput output)
                 throws IOException {
             SecureRandom random = new SecureRandom();
-            Account account = fresh.account();
+            UserAccount account = fresh.account();
             boolean isOwner = account.isOwner();
 
-            String door = isOwner ? PortalCommand.address(cluster) : Pass.console(accounts.best());
+            String door =
+                    isOwner
+                            ? PortalCommand.address(cluster)
+                            : AccountToken.console(accounts.best());
             Map<String, Object> result = new LinkedHashMap<>();
             result.put("user", account.name());
             result.put(isOwner ? "portal" : "console", door);
             String text = "Sign in at " + door;
             if (who != null) {
                 String person = who;
-                SignOn provider = provider(cluster, accounts, account.name(), person, isOwner);
+                SsoConfig provider = provider(cluster, accounts, account.name(), person, isOwner);
                 if (provider.keyClaim().isEmpty()) {
                     account =
                             provider.lock(
@@ -83,7 +86,7 @@ final class UserCommand {
                     text +=
                             "\nThe nodes can open this account: whoever steals one can act as this user. See --key-claim in: holdfast sso set --help";
                 } else {
-                    Seal claimed = Seal.random(random);
+                    SealingKey claimed = SealingKey.random(random);
                     account = provider.lock(account, person, fresh.wallet(), claimed, random);
                     result.put("claim", claimed.print());
                     text +=
@@ -94,17 +97,17 @@ final class UserCommand {
                                     + "\n\n";
                 }
             } else if (passwordFile != null) {
-                String password = Accounts.secret(passwordFile);
-                Account.weakness(account.name(), password)
+                String password = AccountSupport.secret(passwordFile);
+                UserAccount.weakness(account.name(), password)
                         .ifPresent(why -> {
-                            throw new Problem(
+                            throw new CliException(
                                     ExitCode.USAGE, why, "Choose another one; nothing was done.");
                         });
                 account =
                         account.underPassword(
-                                password, fresh.wallet(), Seal.random(random), random);
+                                password, fresh.wallet(), SealingKey.random(random), random);
             } else {
-                Pass pass = new Pass(account.id(), Seal.random(random));
+                AccountToken pass = new AccountToken(account.id(), SealingKey.random(random));
                 account =
                         account.underLink(
                                 pass, accounts.now().plus(validity.time()), fresh.wallet(), random);
@@ -122,14 +125,14 @@ final class UserCommand {
             return ExitCode.DONE;
         }
 
-        private SignOn provider(
+        private SsoConfig provider(
                 ClusterClient cluster,
-                Accounts accounts,
+                AccountSupport accounts,
                 String name,
                 String person,
                 boolean isOwner) {
             if (passwordFile != null || person.isBlank()) {
-                throw new Problem(
+                throw new CliException(
                         ExitCode.USAGE,
                         "--sso names a person, who then has no password here.",
                         "For the day when the provider is down, add a second user.");
@@ -139,12 +142,12 @@ final class UserCommand {
                             !u.name().equals(name)
                                     && person.equalsIgnoreCase(u.signOn())
                                     && Rights.parse(u.rights()).isOwner() == isOwner)) {
-                throw new Problem(
+                throw new CliException(
                         ExitCode.FAILED,
                         "Another user signs in as " + person + ".",
                         "See: holdfast user list --json");
             }
-            return SignOn.of(SsoCommand.required(cluster, isOwner).info());
+            return SsoConfig.of(SsoCommand.required(cluster, isOwner).info());
         }
     }
 
@@ -168,17 +171,17 @@ final class UserCommand {
                 names = "--role",
                 required = true,
                 paramLabel = "ROLE",
-                description = Accounts.ROLES)
+                description = AccountSupport.ROLES)
         private String role = "";
 
-        @Mixin private Opening opening = new Opening();
-        @Mixin private Members members = new Members();
+        @Mixin private CredentialOptions opening = new CredentialOptions();
+        @Mixin private MemberIssuerOptions members = new MemberIssuerOptions();
 
         @Override
-        int run(ClusterClient cluster, Output output) throws IOException {
+        int run(ClusterClient cluster, CommandOutput output) throws IOException {
             Rights rights = Rights.parse(role);
             OperatorCommand.noteEmptyScopes(cluster, rights, output);
-            Accounts accounts = new Accounts(cluster);
+            AccountSupport accounts = new AccountSupport(cluster);
             accounts.requireFree(name);
             CertificateAuthority issuer =
                     members.open(cluster.context().clusterDir()).giving(rights);
@@ -201,7 +204,7 @@ final class UserCommand {
         @Parameters(index = "0", paramLabel = "NAME", description = "See: holdfast user list.")
         private String name = "";
 
-        @Option(names = "--role", paramLabel = "ROLE", description = Accounts.ROLES)
+        @Option(names = "--role", paramLabel = "ROLE", description = AccountSupport.ROLES)
         private @Nullable String role;
 
         @Option(
@@ -210,21 +213,21 @@ final class UserCommand {
                         "Make a new key: password, second factor and all sessions end. --password-file and --sso do that, too.")
         private boolean reset;
 
-        @Mixin private Opening opening = new Opening();
-        @Mixin private Members members = new Members();
+        @Mixin private CredentialOptions opening = new CredentialOptions();
+        @Mixin private MemberIssuerOptions members = new MemberIssuerOptions();
 
         @Override
-        int run(ClusterClient cluster, Output output) throws IOException {
+        int run(ClusterClient cluster, CommandOutput output) throws IOException {
             boolean anew = reset || opening.passwordFile != null || opening.who != null;
             Optional<Rights> wanted = Optional.ofNullable(role).map(Rights::parse);
             if (!anew && wanted.isEmpty()) {
-                throw new Problem(
+                throw new CliException(
                         ExitCode.USAGE, "Nothing is to be changed.", "Give --role or --reset.");
             }
-            Accounts accounts = new Accounts(cluster);
+            AccountSupport accounts = new AccountSupport(cluster);
             wanted.ifPresent(rights -> OperatorCommand.noteEmptyScopes(cluster, rights, output));
             AccountView old =
-                    Accounts.named(
+                    AccountSupport.named(
                             accounts.called(name).stream()
                                     .filter(a -> a.way() != AccountView.Way.TOKEN)
                                     .toList(),
@@ -233,8 +236,8 @@ final class UserCommand {
             CertificateAuthority opened = members.open(cluster.context().clusterDir());
             CertificateAuthority issuer =
                     opened.giving(
-                            wanted.orElseGet(
-                                    () -> CertifiedRights.orNone(Accounts.proved(old, opened))));
+                            wanted.orElseGet(() ->
+                                    CertifiedRights.orNone(AccountSupport.proved(old, opened))));
             if (anew) {
                 return opening.give(
                         accounts.fresh(name, Optional.of(old), issuer, ClusterInit.MEMBER_VALIDITY),
@@ -245,8 +248,8 @@ final class UserCommand {
             }
             // A portal has seen an owner's password and sessions, which must never open more.
             if (wanted.orElseThrow().isOwner()
-                    != CertifiedRights.orNone(Accounts.proved(old, opened)).isOwner()) {
-                throw new Problem(
+                    != CertifiedRights.orNone(AccountSupport.proved(old, opened)).isOwner()) {
+                throw new CliException(
                         ExitCode.USAGE,
                         "Who changes between portal and console needs a new password; nothing was done.",
                         "Add --reset.");
@@ -264,9 +267,9 @@ final class UserCommand {
             footer = {"", "Example: holdfast user list --json"})
     static final class Listing extends ApiCommand {
         @Override
-        int run(ClusterClient cluster, Output output) {
-            List<AccountView> users = new Accounts(cluster).users();
-            output.result(users, Accounts.table("user", users));
+        int run(ClusterClient cluster, CommandOutput output) {
+            List<AccountView> users = new AccountSupport(cluster).users();
+            output.result(users, AccountSupport.table("user", users));
             return ExitCode.DONE;
         }
     }
@@ -280,12 +283,12 @@ final class UserCommand {
         @Parameters(index = "0", paramLabel = "NAME", description = "See: holdfast user list.")
         private String name = "";
 
-        @Mixin private Confirmation confirmation = new Confirmation();
+        @Mixin private ConfirmationOptions confirmation = new ConfirmationOptions();
 
         @Override
-        int run(ClusterClient cluster, Output output) {
-            Accounts accounts = new Accounts(cluster);
-            AccountView user = Accounts.named(accounts.users(), "user", name);
+        int run(ClusterClient cluster, CommandOutput output) {
+            AccountSupport accounts = new AccountSupport(cluster);
+            AccountView user = AccountSupport.named(accounts.users(), "user", name);
             confirmation.require(
                     cluster.context().name(),
                     "User " + name + " will be signed out and removed.",

@@ -2,17 +2,17 @@ package io.holdfast.node.cli;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
-import io.holdfast.agent.packages.Manifest;
 import io.holdfast.agent.packages.PackageFile;
-import io.holdfast.agent.packages.Trust;
+import io.holdfast.agent.packages.PackageManifest;
 import io.holdfast.agent.packages.VendorKeys;
+import io.holdfast.agent.packages.VendorTrust;
 import io.holdfast.common.DurableFile;
 import io.holdfast.node.api.Saved;
 import io.holdfast.standard.Json;
 import io.holdfast.standard.JsonView;
 import io.holdfast.standard.Resource;
 import io.holdfast.standard.TextFiles;
-import io.holdfast.transport.join.Token;
+import io.holdfast.transport.join.JoinToken;
 import io.holdfast.transport.pki.Pem;
 import java.io.BufferedOutputStream;
 import java.io.IOException;
@@ -42,13 +42,13 @@ final class VendorCommands {
     private VendorCommands() {}
 
     private static String vendor(String name) {
-        return Manifest.name(new JsonView(Json.of(name), "vendor " + name));
+        return PackageManifest.name(new JsonView(Json.of(name), "vendor " + name));
     }
 
     /** Those of a file's text. Who names the other file of {@code keygen} is told the right one. */
     static List<PublicKey> publicKeys(Path file, String text) {
         if (text.contains("PRIVATE KEY") && !text.contains("BEGIN PUBLIC KEY")) {
-            throw new Problem(
+            throw new CliException(
                     ExitCode.USAGE,
                     file + " is a private key, which stays with its vendor; nothing was changed.",
                     "Name the public one: holdfast method trust "
@@ -67,7 +67,7 @@ final class VendorCommands {
                 "The file's keys replace those that the vendor had. Agents remove what the others have signed."
             },
             footer = {"", "Example: holdfast method trust acme.pem"})
-    static final class Trusting extends ApiCommand {
+    static final class Trust extends ApiCommand {
         private static final int MAX_BYTES = 4096;
 
         @Parameters(
@@ -83,7 +83,7 @@ final class VendorCommands {
         private @Nullable String name;
 
         @Override
-        int run(ClusterClient cluster, Output output) throws IOException {
+        int run(ClusterClient cluster, CommandOutput output) throws IOException {
             Path path = Objects.requireNonNull(file);
             String vendor =
                     vendor(
@@ -96,7 +96,7 @@ final class VendorCommands {
             }
             MethodRepository repository = new MethodRepository(cluster);
             boolean drops = !keys.containsAll(repository.keys(vendor));
-            Saved<Trust> saved = repository.trust(vendor, keys);
+            Saved<VendorTrust> saved = repository.trust(vendor, keys);
             output.saved(
                     saved.with(MethodCommand.Vendor.of(saved.result(), null)),
                     "Vendor "
@@ -116,17 +116,17 @@ final class VendorCommands {
             name = "distrust",
             description = "Trust a vendor no more. Agents remove its packages, and take none.",
             footer = {"", "Example: holdfast method distrust acme"})
-    static final class Distrusting extends ApiCommand {
+    static final class Distrust extends ApiCommand {
         @Parameters(index = "0", paramLabel = "VENDOR", description = "Its name.")
         private String name = "";
 
-        @Mixin private Confirmation confirmation = new Confirmation();
+        @Mixin private ConfirmationOptions confirmation = new ConfirmationOptions();
 
         @Override
-        int run(ClusterClient cluster, Output output) {
+        int run(ClusterClient cluster, CommandOutput output) {
             MethodRepository repository = new MethodRepository(cluster);
             if (repository.entry(Resource.Type.VENDOR, name).isEmpty()) {
-                throw new Problem(
+                throw new CliException(
                         ExitCode.FAILED,
                         "There is no vendor " + name + ".",
                         "See: holdfast method list");
@@ -137,7 +137,7 @@ final class VendorCommands {
                             + name
                             + ", and backups that need them will fail.",
                     output);
-            Saved<Trust> saved = repository.trust(name, List.of());
+            Saved<VendorTrust> saved = repository.trust(name, List.of());
             output.saved(
                     saved.with(MethodCommand.Vendor.of(saved.result(), null)),
                     "Vendor " + name + " is trusted no more.");
@@ -153,14 +153,14 @@ final class VendorCommands {
         @Spec private CommandSpec spec = CommandSpec.create();
 
         int done(Map<String, String> result, String text) {
-            new Output(spec.commandLine().getOut(), spec.commandLine().getErr(), json)
+            new CommandOutput(spec.commandLine().getOut(), spec.commandLine().getErr(), json)
                     .result(new TreeMap<>(result), text);
             return ExitCode.DONE;
         }
 
         static void requireNew(Path file) {
             if (Files.exists(file)) {
-                throw new Problem(
+                throw new CliException(
                         ExitCode.FAILED, file + " is there already.", "Move it away first.");
             }
         }
@@ -237,25 +237,25 @@ final class VendorCommands {
 
         @Override
         public Integer call() throws IOException {
-            byte[] saved = Files.readAllBytes(dir.resolve(Manifest.FILE));
+            byte[] saved = Files.readAllBytes(dir.resolve(PackageManifest.FILE));
             String text = TextFiles.decode(saved);
             if (!text.lines()
                     .toList()
                     .equals(new String(saved, StandardCharsets.UTF_8).lines().toList())) {
                 // The file is signed as it is, and agents read it as UTF-8.
-                throw new Problem(
+                throw new CliException(
                         ExitCode.USAGE,
-                        dir.resolve(Manifest.FILE) + " is not plain UTF-8.",
+                        dir.resolve(PackageManifest.FILE) + " is not plain UTF-8.",
                         "Save it as UTF-8 without a byte order mark.");
             }
-            Manifest manifest = Manifest.parse(text);
+            PackageManifest manifest = PackageManifest.parse(text);
             Path file =
                     out != null
                             ? out
                             : Path.of(manifest.name() + "-" + manifest.version() + ".zip");
             requireNew(file);
             if (file.toAbsolutePath().normalize().startsWith(dir.toAbsolutePath().normalize())) {
-                throw new Problem(
+                throw new CliException(
                         ExitCode.USAGE,
                         "The package would lie in its own folder.",
                         "Name another place with --out.");
@@ -270,8 +270,8 @@ final class VendorCommands {
                     made.verify();
                 }
                 whole = true;
-            } catch (PackageFile.Bad e) {
-                throw new Problem(
+            } catch (PackageFile.InvalidPackage e) {
+                throw new CliException(
                         ExitCode.USAGE,
                         dir + " makes no package: " + e.getMessage() + ".",
                         "Correct the folder.");
@@ -281,7 +281,7 @@ final class VendorCommands {
                 }
             }
             return done(
-                    Map.of("file", file.toString(), "sha256", Token.digest(file)),
+                    Map.of("file", file.toString(), "sha256", JoinToken.digest(file)),
                     "Wrote "
                             + file
                             + ": "
@@ -289,7 +289,7 @@ final class VendorCommands {
                             + " of "
                             + manifest.vendor()
                             + ", "
-                            + Text.bytes(Files.size(file))
+                            + CliFormat.bytes(Files.size(file))
                             + ". It may touch: "
                             + manifest.reach()
                             + ".");

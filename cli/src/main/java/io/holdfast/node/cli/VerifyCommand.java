@@ -47,12 +47,14 @@ final class VerifyCommand extends ApiCommand {
     private @Nullable ShortId piece;
 
     @Override
-    int run(ClusterClient cluster, Output output) throws InterruptedException {
+    int run(ClusterClient cluster, CommandOutput output) throws InterruptedException {
         Requests.Verify request =
                 new Requests.Verify(
-                        Jobs.newId(), piece == null ? null : piece.piece(cluster), heal);
+                        JobCommandSupport.newId(),
+                        piece == null ? null : piece.piece(cluster),
+                        heal);
         VerificationView view = new VerificationView(List.of());
-        try (Output.Progress progress = output.progress()) {
+        try (CommandOutput.Progress progress = output.progress()) {
             long heard = System.nanoTime();
             while (System.nanoTime() - heard < PATIENCE_NANOS) {
                 try {
@@ -98,8 +100,8 @@ final class VerifyCommand extends ApiCommand {
                     store.allBytes() > 0
                             ? Math.min(100, store.bytes() * 100 / store.allBytes())
                                     + " % of "
-                                    + Text.bytes(store.allBytes())
-                            : Text.bytes(store.bytes());
+                                    + CliFormat.bytes(store.allBytes())
+                            : CliFormat.bytes(store.bytes());
             parts.add(
                     store.site()
                             + " "
@@ -121,24 +123,24 @@ final class VerifyCommand extends ApiCommand {
 
     static String show(VerificationView view, boolean heal) {
         StringBuilder text = new StringBuilder();
-        Text.Table stores =
-                new Text.Table(
+        CliFormat.Table stores =
+                new CliFormat.Table(
                         "SITE", "STORE", ">CHUNKS", ">READ", ">DAMAGED", ">STILL DAMAGED", "");
         Map<UUID, String> hurt = new LinkedHashMap<>();
         for (VerificationView.Store store : view.stores()) {
             stores.row(
                     store.site(),
                     store.endpoint(),
-                    Text.count(store.chunks()),
-                    Text.bytes(store.bytes()),
-                    Text.count(store.found()),
-                    Text.count(store.left()),
+                    CliFormat.count(store.chunks()),
+                    CliFormat.bytes(store.bytes()),
+                    CliFormat.count(store.found()),
+                    CliFormat.count(store.left()),
                     Objects.requireNonNullElse(store.problem(), ""));
             store.pieces().forEach(p -> hurt.put(p.piece(), p.client()));
         }
         text.append(stores).append('\n');
         if (!hurt.isEmpty()) {
-            Text.Table pieces = new Text.Table("PIECE NOT WHOLE", "CLIENT");
+            CliFormat.Table pieces = new CliFormat.Table("PIECE NOT WHOLE", "CLIENT");
             hurt.entrySet().stream()
                     .limit(SHOWN)
                     .forEach(p -> pieces.row(p.getKey().toString(), p.getValue()));

@@ -52,30 +52,32 @@ final class VersionsCommand extends ApiCommand {
     }
 
     @Override
-    int run(ClusterClient cluster, Output output) {
-        PieceChoice newest = PieceChoice.find(cluster, file, null);
+    int run(ClusterClient cluster, CommandOutput output) {
+        BackupSelector newest = BackupSelector.find(cluster, file, null);
         if (!file.contains(":/")) {
-            throw new Problem(
+            throw new CliException(
                     ExitCode.USAGE, "'" + file + "' names no file.", "Name one: CLIENT:/PATH.");
         }
-        List<PieceChoice> all =
-                PieceChoice.having(
+        List<BackupSelector> all =
+                BackupSelector.having(
                         cluster, newest.piece().client(), file.substring(file.indexOf(':') + 1));
         List<Version> versions = new ArrayList<>();
         int looked = Math.min(limit, all.size());
-        try (Output.Progress progress = output.progress()) {
+        try (CommandOutput.Progress progress = output.progress()) {
             for (int i = 0; i < looked; i++) {
                 progress.show("Backup " + (i + 1) + " of " + looked);
                 add(versions, cluster, all.get(i));
             }
         }
-        Text.Table table = new Text.Table("MODIFIED", ">SIZE", "BACKED UP", ">BACKUPS", "PIECE");
+        CliFormat.Table table =
+                new CliFormat.Table("MODIFIED", ">SIZE", "BACKED UP", ">BACKUPS", "PIECE");
         for (Version v : versions) {
             table.row(
-                    Text.time(Moment.of(v.entry().mtimeMicros())),
-                    Text.count(v.entry().size()),
-                    Text.time(v.first()) + (v.backups() == 1 ? "" : " to " + Text.time(v.last())),
-                    Text.count(v.backups()),
+                    CliFormat.time(Moment.of(v.entry().mtimeMicros())),
+                    CliFormat.count(v.entry().size()),
+                    CliFormat.time(v.first())
+                            + (v.backups() == 1 ? "" : " to " + CliFormat.time(v.last())),
+                    CliFormat.count(v.backups()),
                     v.piece().toString());
         }
         output.result(
@@ -84,21 +86,21 @@ final class VersionsCommand extends ApiCommand {
                                 ? "None of the newest " + looked + " backups has " + file + ".\n"
                                 : table.toString())
                         + (all.size() > looked
-                                ? Text.count(all.size() - looked)
+                                ? CliFormat.count(all.size() - looked)
                                         + " older backups were not looked into; see --limit.\n"
                                 : ""));
         return versions.isEmpty() ? ExitCode.FAILED : ExitCode.DONE;
     }
 
     /** A source that is one file is listed under its name. */
-    private static boolean isMeant(EntryView found, PieceChoice choice) {
+    private static boolean isMeant(EntryView found, BackupSelector choice) {
         return found.path().equals(choice.path())
                 || choice.path().isEmpty()
                         && "1".equals(choice.piece().optional().get("files"))
                         && choice.piece().root().endsWith("/" + found.path());
     }
 
-    private void add(List<Version> versions, ClusterClient cluster, PieceChoice choice) {
+    private void add(List<Version> versions, ClusterClient cluster, BackupSelector choice) {
         List<EntryView> found;
         try {
             found =
@@ -117,7 +119,7 @@ final class VersionsCommand extends ApiCommand {
             throw e;
         }
         if (found.size() != 1 || !isMeant(found.getFirst(), choice)) {
-            throw new Problem(
+            throw new CliException(
                     ExitCode.USAGE,
                     file + " is a folder.",
                     "Name a file in it; see: holdfast ls " + file + ".");

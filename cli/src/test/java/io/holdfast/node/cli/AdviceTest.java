@@ -4,8 +4,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.holdfast.catalog.CatalogException;
 import io.holdfast.chunk.ClientKeys;
-import io.holdfast.common.FileAccess;
-import io.holdfast.modeswitch.Resolver;
+import io.holdfast.common.FileAccessCheck;
+import io.holdfast.modeswitch.AddressResolver;
 import io.holdfast.replication.state.ClusterState;
 import io.holdfast.standard.Resource;
 import java.io.IOException;
@@ -157,8 +157,8 @@ class AdviceTest {
                 List.of(
                         Resource.class,
                         ClientKeys.class,
-                        Resolver.class,
-                        FileAccess.class,
+                        AddressResolver.class,
+                        FileAccessCheck.class,
                         ClusterState.class,
                         CatalogException.class,
                         HoldfastCommand.class)) {

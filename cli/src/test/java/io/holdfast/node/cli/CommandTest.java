@@ -18,12 +18,12 @@ import io.holdfast.node.api.Requests;
 import io.holdfast.node.api.ResourceView;
 import io.holdfast.node.api.StatusView;
 import io.holdfast.node.api.StepView;
-import io.holdfast.node.init.AgentIssuer;
-import io.holdfast.node.init.ClusterFiles;
-import io.holdfast.node.init.RecordedKey;
-import io.holdfast.node.init.SeedFile;
+import io.holdfast.node.init.AgentCertIssuer;
+import io.holdfast.node.init.AgentPublicKey;
+import io.holdfast.node.init.ClusterFolderLayout;
+import io.holdfast.node.init.ResourceSeedFile;
 import io.holdfast.node.rest.FakeNodeApi;
-import io.holdfast.node.rest.Portals;
+import io.holdfast.node.rest.PortalSessions;
 import io.holdfast.node.rest.RestServer;
 import io.holdfast.node.state.TestCluster;
 import io.holdfast.standard.ClientResource;
@@ -105,7 +105,7 @@ class CommandTest {
                         "--passphrase-file",
                         passphrase.toString());
         assertThat(init.code()).as(init.err()).isZero();
-        String text = Files.readString(ClusterFiles.context(cluster));
+        String text = Files.readString(ClusterFolderLayout.context(cluster));
         for (String node : List.of("l1", "d1")) {
             RestServer server =
                     RestServer.start(
@@ -116,7 +116,7 @@ class CommandTest {
                             (_, _, _) -> {},
                             (_, _) -> {},
                             InstantSource.system(),
-                            Portals.NONE);
+                            PortalSessions.NONE);
             SERVERS.add(server);
             text =
                     text.replace(
@@ -125,7 +125,7 @@ class CommandTest {
         }
         context = Files.writeString(cluster.resolve("operator/test.json"), text);
         LOCAL.issuer =
-                AgentIssuer.load(
+                AgentCertIssuer.load(
                         cluster.resolve("nodes/l1/issuer"),
                         Duration.ofDays(90),
                         InstantSource.system(),
@@ -152,10 +152,10 @@ class CommandTest {
             node.level = Level.PROTECTED;
             node.safety = safety("dr-data", null, false);
             node.resources.clear();
-            for (Resource resource : SeedFile.read(cluster.resolve("resources.json"))) {
+            for (Resource resource : ResourceSeedFile.read(cluster.resolve("resources.json"))) {
                 node.resources.add(ResourceView.of(resource, 1));
             }
-            // These nodes serve no accounts: see PeopleTest.
+            // These nodes serve no accounts: see ConsoleAccountsTest.
             node.resources.removeIf(r -> r.type().equals(Resource.Type.ACCOUNT.word()));
         }
     }
@@ -177,7 +177,7 @@ class CommandTest {
         assertThat(asked("restore", "crit:/home", "--at", then, "--target", "/t").err())
                 .contains("piece " + FakeNodeApi.PIECE);
         assertThat(asked("versions", "crit:/home/a", "--limit", "0").out())
-                .contains(Text.count(20_006) + " older backups");
+                .contains(CliFormat.count(20_006) + " older backups");
     }
 
     @Test
@@ -195,7 +195,7 @@ class CommandTest {
         assertThat(r.code()).isEqualTo(ExitCode.FAILED);
         assertThat(r.out()).contains("Source /x does not exist.");
         assertThat(ExitCode.UNKNOWN)
-                .isEqualTo(Jobs.exitCode(LOCAL.jobIn(JobView.State.CHECKPOINTED)));
+                .isEqualTo(JobCommandSupport.exitCode(LOCAL.jobIn(JobView.State.CHECKPOINTED)));
         LOCAL.outcome = JobView.State.COMPLETE_WITH_WARNINGS;
         assertThat(asked("backup", "crit").code()).isEqualTo(ExitCode.INCOMPLETE);
     }
@@ -795,7 +795,8 @@ class CommandTest {
     @Test
     void aLineThatStaysTakesThePlaceOfTheOneThatIsShown() {
         StringWriter err = new StringWriter();
-        try (Output.Progress progress = new Output.Progress(new PrintWriter(err), true)) {
+        try (CommandOutput.Progress progress =
+                new CommandOutput.Progress(new PrintWriter(err), true)) {
             progress.show("reads the logs");
             progress.note("read tails");
         }
@@ -1384,7 +1385,7 @@ class CommandTest {
             TlsMaterial tls = TlsMaterial.load(agent.resolve("identity"));
             assertThat(tls.identity().role()).isEqualTo("agent");
             assertThat(tls.identity().id()).isEqualTo(stored.id().toString());
-            assertThat(RecordedKey.of(stored.toResource(), site).orElseThrow().key())
+            assertThat(AgentPublicKey.of(stored.toResource(), site).orElseThrow().key())
                     .isEqualTo(tls.chain().get(0).getPublicKey());
             assertThat(agent.resolve("identity/client-keys")).hasBinaryContent(keys);
             assertThat(Json.parse(Files.readString(agent.resolve("agent.json"))).string("listen"))
@@ -1539,8 +1540,8 @@ class CommandTest {
         ResourceView after =
                 LOCAL.resources.stream().filter(v -> v.name().equals("y")).findFirst().get();
         assertThat(after.id()).isEqualTo(before.id());
-        RecordedKey key = RecordedKey.of(after.toResource(), Site.LOCAL).orElseThrow();
-        RecordedKey old = RecordedKey.of(before.toResource(), Site.LOCAL).orElseThrow();
+        AgentPublicKey key = AgentPublicKey.of(after.toResource(), Site.LOCAL).orElseThrow();
+        AgentPublicKey old = AgentPublicKey.of(before.toResource(), Site.LOCAL).orElseThrow();
         assertThat(key.key()).isNotEqualTo(old.key());
         assertThat(key.since()).isAfter(old.since());
     }

@@ -3,17 +3,17 @@ package io.holdfast.node.cli;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.holdfast.node.api.ResourceView;
-import io.holdfast.node.init.ClusterFiles;
-import io.holdfast.node.init.Keepsakes;
+import io.holdfast.node.init.ClusterFolderLayout;
+import io.holdfast.node.init.EscrowedFiles;
 import io.holdfast.node.init.OperatorContext;
 import io.holdfast.node.init.OperatorFolder;
-import io.holdfast.node.init.SeedFile;
+import io.holdfast.node.init.ResourceSeedFile;
 import io.holdfast.node.rest.FakeNodeApi;
-import io.holdfast.node.rest.Portals;
+import io.holdfast.node.rest.PortalSessions;
 import io.holdfast.node.rest.RestServer;
 import io.holdfast.standard.Endpoint;
 import io.holdfast.standard.Site;
-import io.holdfast.transport.pki.Credentials;
+import io.holdfast.transport.pki.MemberCredentials;
 import io.holdfast.transport.tls.TlsMaterial;
 import java.io.IOException;
 import java.io.PrintWriter;
@@ -56,10 +56,10 @@ public final class HostedNode implements AutoCloseable {
                         (_, _, _) -> {},
                         (_, _) -> {},
                         InstantSource.system(),
-                        Portals.NONE);
-        SeedFile.read(cluster.resolve("resources.json"))
+                        PortalSessions.NONE);
+        ResourceSeedFile.read(cluster.resolve("resources.json"))
                 .forEach(r -> api.resources.add(ResourceView.of(r, 1)));
-        OperatorContext first = OperatorContext.read(ClusterFiles.context(cluster));
+        OperatorContext first = OperatorContext.read(ClusterFolderLayout.context(cluster));
         TlsMaterial tls = TlsMaterial.load(first.identity());
         context =
                 OperatorFolder.fill(
@@ -69,8 +69,8 @@ public final class HostedNode implements AutoCloseable {
                                 new OperatorContext.Node(
                                         "l1", Site.LOCAL, Endpoint.of("127.0.0.1", server.port()))),
                         first.operator(),
-                        new Credentials(tls.root(), tls.chain(), tls.key()),
-                        Keepsakes.issuer(cluster).withShares(first.identity()));
+                        new MemberCredentials(tls.root(), tls.chain(), tls.key()),
+                        EscrowedFiles.issuer(cluster).withShares(first.identity()));
     }
 
     @Override

@@ -8,14 +8,14 @@ public final class TestFindings {
     private TestFindings() {}
 
     /** For tests of other packages. */
-    public static Findings unheard() {
-        return new Findings(_ -> {});
+    public static RecoveryReport unheard() {
+        return new RecoveryReport(_ -> {});
     }
 
     /** What people are shown. */
-    public static String text(Findings findings) {
+    public static String text(RecoveryReport findings) {
         StringWriter out = new StringWriter();
-        findings.print(new Output(new PrintWriter(out), new PrintWriter(out), false));
+        findings.print(new CommandOutput(new PrintWriter(out), new PrintWriter(out), false));
         return out.toString();
     }
 }

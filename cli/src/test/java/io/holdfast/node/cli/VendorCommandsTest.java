@@ -21,7 +21,7 @@ class VendorCommandsTest {
 
         assertThatThrownBy(() -> VendorCommands.publicKeys(key, Files.readString(key)))
                 .isInstanceOfSatisfying(
-                        Problem.class,
+                        CliException.class,
                         e -> assertThat(e.next()).endsWith("holdfast method trust " + pem));
         assertThat(VendorCommands.publicKeys(pem, VendorKeys.pem(pair.getPublic())))
                 .containsExactly(pair.getPublic());

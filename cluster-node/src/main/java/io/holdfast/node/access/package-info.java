@@ -1,6 +1,6 @@
 /**
- * Who may do what. Begin at {@link io.holdfast.node.access.Gate}, which every call passes; a new call gets its line in
- * {@code Rules}, or is for administrators alone.
+ * Who may do what. Begin at {@link io.holdfast.node.access.Authorizer}, which every call passes; a new call gets its line in
+ * {@code AccessRules}, or is for administrators alone.
  */
 @NullMarked
 package io.holdfast.node.access;

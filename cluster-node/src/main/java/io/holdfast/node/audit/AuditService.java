@@ -24,19 +24,19 @@ final class AuditService implements AuditApi {
     private static final int PARTS_A_CALL = 20;
     private static final int MOST_PROBLEMS = 20;
 
-    private final Clerk clerk;
-    private final Archive archive;
-    private final Spool spool;
-    private final Fellows fellows;
+    private final AuditLogSync sync;
+    private final AuditArchive archive;
+    private final AuditSpool spool;
+    private final AuditPeers peers;
 
     /** One reading of the whole archive at a time. */
     private final Object reading = new Object();
 
-    AuditService(Clerk clerk, Archive archive, Spool spool, Fellows fellows) {
-        this.clerk = clerk;
+    AuditService(AuditLogSync sync, AuditArchive archive, AuditSpool spool, AuditPeers peers) {
+        this.sync = sync;
         this.archive = archive;
         this.spool = spool;
-        this.fellows = fellows;
+        this.peers = peers;
     }
 
     @Override
@@ -44,7 +44,7 @@ final class AuditService implements AuditApi {
         Predicate<AuditView> fits = fits(filter);
         List<NotedDeed> spooled =
                 spool.all(); // first: what enters meanwhile is then in one of the two
-        AuditChain chain = fellows.state().auditChain();
+        AuditChain chain = peers.state().auditChain();
         int limit = Math.clamp(filter.limit(), 1, AuditFilter.MOST);
         long next =
                 filter.before() == null
@@ -76,15 +76,15 @@ final class AuditService implements AuditApi {
             }
         }
         List<NotedDeed> waiting = spooled.stream().filter(n -> !chain.has(n, false)).toList();
-        clerk.problem()
+        sync.problem()
                 .ifPresent(why ->
                         problems.add(
-                                "Node " + fellows.self() + " cannot keep the audit log: " + why));
-        Optional.of(clerk.holdUp())
+                                "Node " + peers.self() + " cannot keep the audit log: " + why));
+        Optional.of(sync.holdUp())
                 .filter(why -> !why.isEmpty() && !waiting.isEmpty())
                 .ifPresent(problems::add);
         return new AuditPage(
-                fellows.self(),
+                peers.self(),
                 chain.size(),
                 chain.head(),
                 found,
@@ -120,14 +120,14 @@ final class AuditService implements AuditApi {
 
     @Override
     public List<String> auditPart(long part) {
-        AuditChain chain = fellows.state().auditChain();
+        AuditChain chain = peers.state().auditChain();
         if (part < 0 || part > chain.newestPart()) {
             throw new ApiException(
                     ApiException.Kind.NOT_FOUND,
                     "The audit log has no part "
                             + part
                             + " at node "
-                            + fellows.self()
+                            + peers.self()
                             + ": it has "
                             + chain.size()
                             + " entries",
@@ -157,10 +157,10 @@ final class AuditService implements AuditApi {
         } catch (IOException e) {
             flaw = e.toString();
         }
-        clerk.suspect(part);
+        sync.suspect(part);
         throw new ApiException(
                 ApiException.Kind.UNAVAILABLE,
-                "In " + archive.file(part) + " of node " + fellows.self() + ", " + flaw,
+                "In " + archive.file(part) + " of node " + peers.self() + ", " + flaw,
                 "The node fetches that file again, if another one has it; see: holdfast audit verify");
     }
 
@@ -168,18 +168,18 @@ final class AuditService implements AuditApi {
     public List<AuditProof> verifyAudit() {
         List<AuditProof> proofs = new ArrayList<>(List.of(own()));
         if (Caller.current().map(Caller::forwardedBy).isEmpty()) {
-            fellows.others().forEach(node -> proofs.add(of(node)));
+            peers.others().forEach(node -> proofs.add(of(node)));
         }
         return proofs;
     }
 
     private AuditProof own() {
         List<String> problems = new ArrayList<>();
-        AuditChain chain = fellows.state().auditChain();
+        AuditChain chain = peers.state().auditChain();
         try {
-            chain = clerk.file();
+            chain = sync.file();
         } catch (IOException e) {
-            problems.add("Node " + fellows.self() + " cannot write its copy: " + e);
+            problems.add("Node " + peers.self() + " cannot write its copy: " + e);
         }
         chain.lacking()
                 .forEach((node, count) ->
@@ -194,7 +194,7 @@ final class AuditService implements AuditApi {
                 try {
                     var _ = onDisk(chain, part);
                 } catch (ApiException e) {
-                    clerk.mend(part);
+                    sync.mend(part);
                     if (++bad <= MOST_PROBLEMS) {
                         problems.add(e.getMessage());
                     }
@@ -205,31 +205,31 @@ final class AuditService implements AuditApi {
             problems.add(
                     (bad - MOST_PROBLEMS)
                             + " more files of node "
-                            + fellows.self()
+                            + peers.self()
                             + " are damaged or missing");
         }
-        return new AuditProof(fellows.self(), true, chain.size(), chain.head(), problems);
+        return new AuditProof(peers.self(), true, chain.size(), chain.head(), problems);
     }
 
     /** What another node finds, and whether its record has the same chain as this one's. */
     private AuditProof of(String node) {
         String why = "it does not answer";
         try {
-            if (fellows.isThere(node)) {
-                AuditProof proof = fellows.ask(node).verifyAudit().getFirst();
-                AuditChain chain = fellows.state().auditChain();
+            if (peers.isThere(node)) {
+                AuditProof proof = peers.ask(node).verifyAudit().getFirst();
+                AuditChain chain = peers.state().auditChain();
                 long common = Math.min(chain.size(), proof.size());
                 long part = AuditEntry.partOf(common);
                 List<String> problems = new ArrayList<>(proof.problems());
                 if (common > 0
                         && !(common == proof.size()
                                 ? has(proved(chain, part), proof.head())
-                                : has(fellows.ask(node).auditPart(part), chain.head()))) {
+                                : has(peers.ask(node).auditPart(part), chain.head()))) {
                     problems.add(
                             "Nodes "
                                     + node
                                     + " and "
-                                    + fellows.self()
+                                    + peers.self()
                                     + " have different chains at entry "
                                     + common
                                     + ": one has not reconciled after a failover, or its record was changed");
@@ -262,7 +262,7 @@ final class AuditService implements AuditApi {
                                         "Refused: only nodes write into the audit log",
                                         "See: holdfast audit --help"));
         try {
-            clerk.enter(
+            sync.enter(
                     node.id(),
                     deeds.lines().stream()
                             .map(line -> NotedDeed.parse(String.valueOf(line)))
@@ -272,11 +272,11 @@ final class AuditService implements AuditApi {
             throw new ApiException(
                     ApiException.Kind.UNAVAILABLE,
                     "Node "
-                            + fellows.self()
+                            + peers.self()
                             + ", which leads, cannot write its copy of the audit log: "
                             + e,
                     "See: holdfast status");
         }
-        return new AuditSize(fellows.state().auditChain().size());
+        return new AuditSize(peers.state().auditChain().size());
     }
 }

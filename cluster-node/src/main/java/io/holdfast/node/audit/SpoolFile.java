@@ -51,7 +51,7 @@ final class SpoolFile implements AutoCloseable {
     /** What a file holds, in the order in which it was put; a last line that was not finished is none. */
     static Map<String, String> read(Path file) throws IOException {
         Map<String, String> found = new LinkedHashMap<>();
-        for (String line : Archive.lines(file, 128 << 20)) {
+        for (String line : AuditArchive.lines(file, 128 << 20)) {
             String[] parts = line.split(" ", 2);
             if (parts.length == 2 && parts[1].isEmpty()) {
                 found.remove(parts[0]);

@@ -7,13 +7,13 @@ import io.holdfast.chunk.ChunkId;
 import io.holdfast.chunk.PieceHeader;
 import io.holdfast.chunk.folder.StoreReader;
 import io.holdfast.node.api.Moment;
-import io.holdfast.node.cli.Findings;
+import io.holdfast.node.cli.RecoveryReport;
 import io.holdfast.node.config.NodeConfig;
-import io.holdfast.node.state.Pools;
-import io.holdfast.node.state.RecordView;
-import io.holdfast.node.stores.PieceRows;
+import io.holdfast.node.state.PoolQueries;
+import io.holdfast.node.state.StateQueries;
+import io.holdfast.node.stores.CatalogRowBuilder;
 import io.holdfast.replication.state.ClusterState;
-import io.holdfast.replication.state.Expiry;
+import io.holdfast.replication.state.ExpiredPiece;
 import io.holdfast.standard.CatalogRecord;
 import io.holdfast.standard.CatalogResource;
 import io.holdfast.standard.PoolMap;
@@ -43,7 +43,7 @@ final class CatalogRebuild {
     private final StoreReader store;
     private final ClusterState state;
     private final String node;
-    private final Findings findings;
+    private final RecoveryReport findings;
     private final List<CatalogRow> batch = new ArrayList<>();
     private final Map<UUID, Long> proofNanos = new HashMap<>();
     private final Set<String> unproven = new TreeSet<>();
@@ -58,11 +58,11 @@ final class CatalogRebuild {
     /** Sees each backup that has not expired, oldest first. */
     interface Visitor {
         /** Whether it gets a row. */
-        boolean takes(PieceRows.Found found) throws IOException;
+        boolean takes(CatalogRowBuilder.Found found) throws IOException;
     }
 
     /** @param node whose store it is */
-    CatalogRebuild(StoreReader store, String node, ClusterState state, Findings findings) {
+    CatalogRebuild(StoreReader store, String node, ClusterState state, RecoveryReport findings) {
         this.node = node;
         this.store = store;
         this.state = state;
@@ -77,7 +77,7 @@ final class CatalogRebuild {
 
     /** The rows that belong into a node's database: all but those of catalogs that its site serves elsewhere. */
     static Predicate<CatalogRecord> rowsOf(NodeConfig node, ClusterState state) {
-        RecordView lookup = RecordView.in(state);
+        StateQueries lookup = StateQueries.in(state);
         Set<String> elsewhere =
                 lookup.catalogs().stream()
                         .filter(c ->
@@ -102,11 +102,11 @@ final class CatalogRebuild {
                                         ", ",
                                         of.members().stream().map(PoolMap.Member::node).toList())
                                 + ". It has the list of all backups, and a share of their chunks: whether they are whole was not looked at. Once all members run: holdfast verify"));
-        PieceRows rows = new PieceRows(state);
+        CatalogRowBuilder rows = new CatalogRowBuilder(state);
         List<ChunkId> ids = store.pieces();
         for (int i = 0; i < ids.size(); i++) {
             findings.progress("Reading backup " + (i + 1) + " of " + ids.size());
-            Optional<PieceRows.Found> found =
+            Optional<CatalogRowBuilder.Found> found =
                     header(ids.get(i)).filter(this::isNotEnded).map(rows::next);
             if (found.isPresent()
                     && takes(found.get(), visitor)
@@ -148,7 +148,7 @@ final class CatalogRebuild {
     }
 
     private Optional<PoolResource> poolOfStore() {
-        return Pools.of(state).stream()
+        return PoolQueries.of(state).stream()
                 .filter(pool -> pool.members().size() > 1 && pool.member(node).isPresent())
                 .findFirst();
     }
@@ -176,7 +176,7 @@ final class CatalogRebuild {
 
     /** Asked first: a frame that was ended as unlisted must not take the row of its job's backup. */
     private boolean isNotEnded(PieceHeader header) {
-        UUID unlisted = Expiry.ofUnlisted(header.id());
+        UUID unlisted = ExpiredPiece.ofUnlisted(header.id());
         if (state.ending(unlisted).isPresent()) {
             findings.problem(
                     named(new CatalogRow(header.record(), header.id()))
@@ -188,11 +188,12 @@ final class CatalogRebuild {
         return state.expiry(unlisted).isEmpty();
     }
 
-    private boolean takes(PieceRows.Found found, Visitor visitor) throws IOException {
-        Optional<Expiry> expiry = state.expiry(found.row().piece());
+    private boolean takes(CatalogRowBuilder.Found found, Visitor visitor) throws IOException {
+        Optional<ExpiredPiece> expiry = state.expiry(found.row().piece());
         boolean backup =
-                found.kind() != PieceRows.Kind.LEFT_BEHIND && found.kind() != PieceRows.Kind.TWIN;
-        if (backup && expiry.filter(Expiry::isEverywhere).isPresent()) {
+                found.kind() != CatalogRowBuilder.Kind.LEFT_BEHIND
+                        && found.kind() != CatalogRowBuilder.Kind.TWIN;
+        if (backup && expiry.filter(ExpiredPiece::isEverywhere).isPresent()) {
             return true;
         }
         if (!backup || !visitor.takes(found)) {
@@ -206,26 +207,26 @@ final class CatalogRebuild {
                     Map.of());
         } else if (!pooled && lacksChunks(found)) {
             whole &=
-                    found.kind() == PieceRows.Kind.RECORDED
+                    found.kind() == CatalogRowBuilder.Kind.RECORDED
                             && (state.isForgotten(found.header().job()) || isRevoked(found.row()));
             findings.problem(
                     named(found.row())
                             + " lacks chunks in this store. See, once the node runs: holdfast verify --heal");
         }
         pieces++;
-        files += PieceRows.files(found.row().record());
+        files += CatalogRowBuilder.files(found.row().record());
         return true;
     }
 
     /** A thief chooses how long the proof of his backup takes, and nobody can restore meanwhile. */
-    private boolean isGivenUp(PieceRows.Found found) {
-        return found.kind() == PieceRows.Kind.RECORDED
+    private boolean isGivenUp(CatalogRowBuilder.Found found) {
+        return found.kind() == CatalogRowBuilder.Kind.RECORDED
                 && isRevoked(found.row())
                 && state.ending(found.row().piece()).isPresent();
     }
 
     /** False also when its client's time is over. */
-    private boolean lacksChunks(PieceRows.Found found) throws IOException {
+    private boolean lacksChunks(CatalogRowBuilder.Found found) throws IOException {
         CatalogRecord row = found.row().record();
         long began = System.nanoTime() - proofNanos.getOrDefault(row.client(), 0L);
         try {

@@ -1,7 +1,7 @@
 package io.holdfast.node.recovery;
 
 import io.holdfast.node.api.ApiException;
-import io.holdfast.replication.site.SiteDescription;
+import io.holdfast.replication.site.NodeDescription;
 import io.holdfast.standard.Epoch;
 import io.holdfast.standard.Mbr;
 import io.holdfast.standard.NodeAddress;
@@ -26,14 +26,14 @@ import java.util.stream.Collectors;
  *
  * @param with the node that it is done with; empty for ALONE
  */
-record RecoveryPlan(Way way, Optional<SiteDescription> with) {
+record RecoveryPlan(Strategy way, Optional<NodeDescription> with) {
     /**
      * How far above all that it knows a node goes on alone, at least. A copy may have missed changes of the active site, each of
      * which takes one or two numbers; and agents believe no leap beyond {@link Epoch#MAX_LEAP}.
      */
     static final int LEAP = 100;
 
-    enum Way {
+    enum Strategy {
         JOIN,
         FAIL_OVER,
         FOLLOW,
@@ -47,7 +47,7 @@ record RecoveryPlan(Way way, Optional<SiteDescription> with) {
      * @param lost other nodes of its site whose disks are lost
      * @throws ApiException when no way is safe now
      */
-    static RecoveryPlan of(Mbr mbr, String self, List<SiteDescription> answers, Set<String> lost) {
+    static RecoveryPlan of(Mbr mbr, String self, List<NodeDescription> answers, Set<String> lost) {
         Site site = mbr.siteOf(self).orElseThrow();
         Set<String> silent =
                 mbr.nodes(site).stream()
@@ -69,7 +69,7 @@ record RecoveryPlan(Way way, Optional<SiteDescription> with) {
         }
         silent.removeAll(lost);
         RecoveryPlan plan = choose(mbr, site, answers);
-        if (!silent.isEmpty() && (plan.way == Way.JOIN || plan.way == Way.FAIL_OVER)) {
+        if (!silent.isEmpty() && (plan.way == Strategy.JOIN || plan.way == Strategy.FAIL_OVER)) {
             throw refused(
                     self,
                     String.join(", ", silent)
@@ -78,21 +78,22 @@ record RecoveryPlan(Way way, Optional<SiteDescription> with) {
                             + String.join(" --lost ", silent)
                             + ".");
         }
-        if (plan.way == Way.FAIL_OVER
+        if (plan.way == Strategy.FAIL_OVER
                 && !Set.of("STANDBY", "AWAIT_CONFIRM").contains(plan.with.orElseThrow().state())) {
-            SiteDescription other = plan.with.orElseThrow();
+            NodeDescription other = plan.with.orElseThrow();
             throw refused(
                     self,
                     "nobody leads, and node " + other.node() + " is " + other.state(),
                     "Repeat it in a minute. If it stays so, stop that site, and recover from a store.");
         }
-        if (plan.way != Way.JOIN && mbr.node(self).filter(NodeAddress::isStorageNode).isPresent()) {
+        if (plan.way != Strategy.JOIN
+                && mbr.node(self).filter(NodeAddress::isStorageNode).isPresent()) {
             throw refused(
                     self,
                     "it is a storage node, and no site is active",
                     "Recover the first node of a site first.");
         }
-        if (plan.way == Way.ALONE && site == Site.WITNESS) {
+        if (plan.way == Strategy.ALONE && site == Site.WITNESS) {
             throw refused(
                     self,
                     "it is the witness, and no site is active",
@@ -101,31 +102,31 @@ record RecoveryPlan(Way way, Optional<SiteDescription> with) {
         return plan;
     }
 
-    private static RecoveryPlan choose(Mbr mbr, Site site, List<SiteDescription> answers) {
-        Comparator<SiteDescription> newest =
-                Comparator.<SiteDescription, Epoch>comparing(d -> d.epoch().orElseThrow())
+    private static RecoveryPlan choose(Mbr mbr, Site site, List<NodeDescription> answers) {
+        Comparator<NodeDescription> newest =
+                Comparator.<NodeDescription, Epoch>comparing(d -> d.epoch().orElseThrow())
                         .thenComparing(d -> !d.state().equals("STANDBY"));
-        List<SiteDescription> knowing =
+        List<NodeDescription> knowing =
                 answers.stream()
                         .filter(d -> d.site() != Site.WITNESS && d.epoch().isPresent())
                         .filter(d ->
                                 mbr.node(d.node()).filter(NodeAddress::isStorageNode).isEmpty())
                         .toList();
-        Optional<SiteDescription> leader =
+        Optional<NodeDescription> leader =
                 knowing.stream().filter(d -> d.leader() && d.state().equals("ACTIVE")).max(newest);
         if (leader.isPresent()) {
-            return new RecoveryPlan(Way.JOIN, leader);
+            return new RecoveryPlan(Strategy.JOIN, leader);
         }
-        Optional<SiteDescription> able =
+        Optional<NodeDescription> able =
                 knowing.stream()
                         .filter(d ->
                                 knowing.stream().filter(o -> o.site() == d.site()).count()
                                         > mbr.nodes(d.site()).size() / 2)
                         .max(newest);
         if (able.isPresent()) {
-            return new RecoveryPlan(Way.FAIL_OVER, able);
+            return new RecoveryPlan(Strategy.FAIL_OVER, able);
         }
-        Optional<SiteDescription> waiting =
+        Optional<NodeDescription> waiting =
                 answers.stream()
                         .filter(d ->
                                 d.site() == site
@@ -136,7 +137,7 @@ record RecoveryPlan(Way way, Optional<SiteDescription> with) {
                                         .filter(p -> p.n() > LEAP && p.site() == site)
                                         .isPresent())
                         .findFirst();
-        return new RecoveryPlan(waiting.isPresent() ? Way.FOLLOW : Way.ALONE, waiting);
+        return new RecoveryPlan(waiting.isPresent() ? Strategy.FOLLOW : Strategy.ALONE, waiting);
     }
 
     /** The promise of a node that goes on alone. Chance keeps two recoveries from copies of one store apart. */

@@ -2,13 +2,13 @@ package io.holdfast.node.server;
 
 import io.holdfast.catalog.CatalogDatabase;
 import io.holdfast.catalog.CatalogService;
-import io.holdfast.catalog.PieceGate;
-import io.holdfast.common.Alarms;
-import io.holdfast.common.Listening;
+import io.holdfast.catalog.PiecePresenceCheck;
+import io.holdfast.common.BindAddress;
+import io.holdfast.common.SecurityAlarms;
 import io.holdfast.common.config.ConfigException;
 import io.holdfast.node.config.NodeConfig;
-import io.holdfast.node.state.RecordView;
-import io.holdfast.node.stores.CatalogHome;
+import io.holdfast.node.state.StateQueries;
+import io.holdfast.node.stores.CatalogLocation;
 import io.holdfast.replication.state.ClusterState;
 import io.holdfast.standard.CatalogResource;
 import io.holdfast.standard.Endpoint;
@@ -44,8 +44,8 @@ final class CatalogServer implements AutoCloseable {
     private final NodeConfig config;
     private final TlsMaterial tls;
     private final EpochGuard guard;
-    private final PieceGate gate;
-    private final Alarms alarms;
+    private final PiecePresenceCheck gate;
+    private final SecurityAlarms alarms;
     private final Consumer<String> fatal;
     private final CountDownLatch closed = new CountDownLatch(1);
     private @Nullable CatalogDatabase database;
@@ -56,8 +56,8 @@ final class CatalogServer implements AutoCloseable {
             NodeConfig config,
             TlsMaterial tls,
             EpochGuard guard,
-            PieceGate gate,
-            Alarms alarms,
+            PiecePresenceCheck gate,
+            SecurityAlarms alarms,
             Consumer<String> fatal) {
         this.config = config;
         this.tls = tls;
@@ -83,7 +83,7 @@ final class CatalogServer implements AutoCloseable {
         try {
             while (!closed.await(pause.toMillis(), TimeUnit.MILLISECONDS)) {
                 try {
-                    if (takeUp(RecordView.in(record.get()))) {
+                    if (takeUp(StateQueries.in(record.get()))) {
                         return;
                     }
                 } catch (IOException | RuntimeException e) {
@@ -100,7 +100,7 @@ final class CatalogServer implements AutoCloseable {
     }
 
     /** @return whether the record has a catalog for this node */
-    private boolean takeUp(RecordView lookup) throws IOException {
+    private boolean takeUp(StateQueries lookup) throws IOException {
         Optional<String> own =
                 lookup.state().mbr().flatMap(mbr -> mbr.node(config.node())).map(NodeAddress::host);
         for (CatalogResource catalog : lookup.catalogs()) {
@@ -125,7 +125,7 @@ final class CatalogServer implements AutoCloseable {
     /** Without this the node takes the catalog up again after each start. */
     private void remember(String name, int port) {
         try {
-            CatalogHome.assign(config, name, port);
+            CatalogLocation.assign(config, name, port);
         } catch (IOException | ConfigException e) {
             LOG.warn(
                     "{} does not name catalog {}, which 'catalog move' and 'catalog rebuild' need: {}",
@@ -140,13 +140,15 @@ final class CatalogServer implements AutoCloseable {
         if (closed.getCount() == 0) {
             return Optional.empty();
         }
-        CatalogDatabase open = database == null ? CatalogHome.open(config) : database;
+        CatalogDatabase open = database == null ? CatalogLocation.open(config) : database;
         database = open;
         open.onBroken(why -> fatal.accept("The catalog must be opened again: " + why));
         host =
                 GrpcServerHost.builder(tls)
                         .alarms(alarms)
-                        .listen(new InetSocketAddress(Listening.host(config.listen().host()), port))
+                        .listen(
+                                new InetSocketAddress(
+                                        BindAddress.host(config.listen().host()), port))
                         .service(
                                 new CatalogService(
                                         open, tls.identity().cluster(), guard, gate, alarms),

@@ -1,36 +1,36 @@
 package io.holdfast.node.server;
 
 import io.holdfast.modeswitch.ReplicationState;
-import io.holdfast.modeswitch.SiteAckBook;
+import io.holdfast.modeswitch.SiteAckTracker;
 import io.holdfast.modeswitch.SiteEvent;
 import io.holdfast.node.api.ApiException;
+import io.holdfast.node.jobs.DrProtectionMarker;
 import io.holdfast.node.jobs.JobPlanner;
 import io.holdfast.node.jobs.JobRunner;
-import io.holdfast.node.jobs.Protector;
-import io.holdfast.node.jobs.Scheduler;
-import io.holdfast.node.site.Membership;
+import io.holdfast.node.jobs.JobScheduler;
 import io.holdfast.node.site.NodeSiteHandler;
-import io.holdfast.node.site.PeerWatch;
-import io.holdfast.node.site.PlannedMove;
-import io.holdfast.node.site.SiteActions;
+import io.holdfast.node.site.PeerMonitor;
+import io.holdfast.node.site.RaftMembership;
 import io.holdfast.node.site.SiteController;
-import io.holdfast.node.site.SitePorts;
-import io.holdfast.node.state.Acknowledged;
+import io.holdfast.node.site.SiteDependencies;
+import io.holdfast.node.site.SiteSwitchSteps;
+import io.holdfast.node.site.SwitchoverDrain;
 import io.holdfast.node.state.ClusterLog;
-import io.holdfast.node.state.RecordView;
-import io.holdfast.node.state.Tempo;
-import io.holdfast.node.stores.CatalogPump;
-import io.holdfast.node.view.Views;
-import io.holdfast.replication.raft.RaftEvents;
+import io.holdfast.node.state.IdleBackoff;
+import io.holdfast.node.state.SiteAckProgress;
+import io.holdfast.node.state.StateQueries;
+import io.holdfast.node.stores.CatalogReplicator;
+import io.holdfast.node.view.ApiViews;
 import io.holdfast.replication.raft.RaftHost;
+import io.holdfast.replication.raft.RaftListener;
 import io.holdfast.replication.raft.SubmitException;
-import io.holdfast.replication.site.ProtectionWatch;
 import io.holdfast.replication.site.SiteAckSender;
+import io.holdfast.replication.site.SiteAckWaiter;
 import io.holdfast.replication.state.ClusterState;
-import io.holdfast.replication.state.Command;
-import io.holdfast.replication.state.Draining;
 import io.holdfast.replication.state.JobRecord;
-import io.holdfast.replication.state.ReplState;
+import io.holdfast.replication.state.PendingSwitchover;
+import io.holdfast.replication.state.ReplicationStatus;
+import io.holdfast.replication.state.StateCommand;
 import io.holdfast.standard.Epoch;
 import io.holdfast.standard.Mbr;
 import io.holdfast.standard.NodeAddress;
@@ -64,7 +64,8 @@ import org.slf4j.LoggerFactory;
  * site machine allows it ({@link #allow}), and Raft says that this node leads. Each kind of work has a
  * thread of its own, so that one silent peer holds up nothing else.
  */
-public final class LeaderServices implements SitePorts.Services, RaftEvents, AutoCloseable {
+public final class LeaderServices
+        implements SiteDependencies.Services, RaftListener, AutoCloseable {
     private static final Logger LOG = LoggerFactory.getLogger(LeaderServices.class);
     private static final Duration FAST = Duration.ofMillis(100);
     private static final Duration SLOW = Duration.ofMillis(500);
@@ -87,18 +88,18 @@ public final class LeaderServices implements SitePorts.Services, RaftEvents, Aut
     private final Site site;
     private final RaftHost raft;
     private final ClusterLog log;
-    private final Membership membership;
-    private final SiteActions actions;
+    private final RaftMembership membership;
+    private final SiteSwitchSteps actions;
     private final NodeSiteHandler handler;
     private final JobRunner jobs;
-    private final Protector protector;
-    private final CatalogPump pump;
-    private final Scheduler scheduler;
+    private final DrProtectionMarker marker;
+    private final CatalogReplicator pump;
+    private final JobScheduler scheduler;
     private final Supplier<Mbr> mbr;
     private final List<Resource> seed;
     private final InstantSource clock;
     private final List<Thread> threads = new ArrayList<>();
-    private Tempo tempo = new Tempo(System::nanoTime);
+    private IdleBackoff backoff = new IdleBackoff(System::nanoTime);
     private Runnable garbage = () -> {};
     private Runnable pools = () -> {};
     private Runnable successors = () -> {};
@@ -107,7 +108,7 @@ public final class LeaderServices implements SitePorts.Services, RaftEvents, Aut
     private Runnable indexing = () -> {};
     private Runnable removal = () -> {};
     private @Nullable Epoch allowed;
-    private @Nullable ProtectionWatch protection;
+    private @Nullable SiteAckWaiter protection;
     private volatile BooleanSupplier commands = () -> true;
     private volatile BooleanSupplier overdue = () -> false;
     private volatile BooleanSupplier drains = () -> false;
@@ -122,13 +123,13 @@ public final class LeaderServices implements SitePorts.Services, RaftEvents, Aut
             Site site,
             RaftHost raft,
             ClusterLog log,
-            PeerWatch watch,
-            SiteActions actions,
+            PeerMonitor watch,
+            SiteSwitchSteps actions,
             NodeSiteHandler handler,
             JobRunner jobs,
-            Protector protector,
-            CatalogPump pump,
-            Scheduler scheduler,
+            DrProtectionMarker marker,
+            CatalogReplicator pump,
+            JobScheduler scheduler,
             Supplier<Mbr> mbr,
             List<Resource> seed,
             InstantSource clock) {
@@ -136,11 +137,11 @@ public final class LeaderServices implements SitePorts.Services, RaftEvents, Aut
         this.site = site;
         this.raft = raft;
         this.log = log;
-        this.membership = new Membership(site, raft, log, watch, mbr);
+        this.membership = new RaftMembership(site, raft, log, watch, mbr);
         this.actions = actions;
         this.handler = handler;
         this.jobs = jobs;
-        this.protector = protector;
+        this.marker = marker;
         this.pump = pump;
         this.scheduler = scheduler;
         this.mbr = mbr;
@@ -165,8 +166,8 @@ public final class LeaderServices implements SitePorts.Services, RaftEvents, Aut
     }
 
     /** What wakes the loops of a calm node; set before anything begins. */
-    void restsBy(Tempo ofNode) {
-        tempo = ofNode;
+    void restsBy(IdleBackoff ofNode) {
+        backoff = ofNode;
     }
 
     /** What looks after the end of data; set before anything begins. */
@@ -238,27 +239,27 @@ public final class LeaderServices implements SitePorts.Services, RaftEvents, Aut
             }
             return;
         }
-        ProtectionWatch old = protection;
+        SiteAckWaiter old = protection;
         if (old != null && (!old.book().epoch().equals(epoch) || isOfOtherSites(old))) {
             old.close();
             protection = null;
         }
         if (protection == null) {
-            ProtectionWatch next = new ProtectionWatch(book(mbr.get(), site, self, lineage, epoch));
+            SiteAckWaiter next = new SiteAckWaiter(book(mbr.get(), site, self, lineage, epoch));
             protection = next;
             handler.watch(Optional.of(next));
-            log.acknowledged(new Acknowledged(next, log.appliedIndex()));
+            log.acknowledged(new SiteAckProgress(next, log.appliedIndex()));
         }
         startWork();
     }
 
     /** Protected is what a quorum of each site has; of the own one, this leader is a member. */
-    static SiteAckBook book(Mbr mbr, Site site, String self, UUID lineage, Epoch epoch) {
+    static SiteAckTracker book(Mbr mbr, Site site, String self, UUID lineage, Epoch epoch) {
         Set<String> peers = ids(mbr, site.peer());
         Set<String> own = ids(mbr, site);
         int ownQuorum = own.size() / 2 + 1;
         own.remove(self);
-        return new SiteAckBook(lineage, epoch, peers, peers.size() / 2 + 1, own, ownQuorum - 1);
+        return new SiteAckTracker(lineage, epoch, peers, peers.size() / 2 + 1, own, ownQuorum - 1);
     }
 
     private static Set<String> ids(Mbr mbr, Site of) {
@@ -272,10 +273,10 @@ public final class LeaderServices implements SitePorts.Services, RaftEvents, Aut
         if (!lineage.equals(log.lineage())) {
             return;
         }
-        ProtectionWatch old = protection;
+        SiteAckWaiter old = protection;
         protection = null;
         handler.watch(Optional.empty());
-        log.acknowledged(Acknowledged.NOTHING);
+        log.acknowledged(SiteAckProgress.NOTHING);
         if (old != null) {
             old.close();
         }
@@ -328,7 +329,7 @@ public final class LeaderServices implements SitePorts.Services, RaftEvents, Aut
                                 LOG.error("The first lineage is not complete", e);
                             }
                         }));
-        loop("protector", FAST, protector::round);
+        loop("protector", FAST, marker::round);
         loop("catalog-pump", FAST, this::levelCatalogs);
         loop("adoption", SLOW, this::followSites);
         loop("storages", SLOW, this::tellStoragesApart);
@@ -368,7 +369,7 @@ public final class LeaderServices implements SitePorts.Services, RaftEvents, Aut
                                     if (log.state().isSeeded() && commands.getAsBoolean()) {
                                         round.run();
                                     }
-                                    tempo.rest(pause, calm);
+                                    backoff.rest(pause, calm);
                                 } catch (InterruptedException e) {
                                     return;
                                 } catch (RuntimeException | OutOfMemoryError e) {
@@ -436,10 +437,10 @@ public final class LeaderServices implements SitePorts.Services, RaftEvents, Aut
     /** In one lineage (P3) nobody else has written who is suspended at this site. */
     private void ensureSuspended() throws InterruptedException {
         Map<UUID, String> suspended = new TreeMap<>();
-        Views.suspended(RecordView.in(log.state()), site)
+        ApiViews.suspended(StateQueries.in(log.state()), site)
                 .forEach(s -> suspended.put(s.client(), s.reason()));
         if (!log.state().suspended().equals(suspended)) {
-            log.submitWhileLeading(new Command.SetSuspended(suspended), UUID.randomUUID());
+            log.submitWhileLeading(new StateCommand.SetSuspended(suspended), UUID.randomUUID());
         }
     }
 
@@ -448,7 +449,7 @@ public final class LeaderServices implements SitePorts.Services, RaftEvents, Aut
     /** Keeps the book of acknowledgements and Raft's group as the MBR says. */
     private void followSites() {
         synchronized (this) {
-            ProtectionWatch current = protection;
+            SiteAckWaiter current = protection;
             if (current != null && isOfOtherSites(current)) {
                 leaderReady(log.lineage(), raft.term(log.lineage()));
             }
@@ -459,7 +460,7 @@ public final class LeaderServices implements SitePorts.Services, RaftEvents, Aut
         }
     }
 
-    private boolean isOfOtherSites(ProtectionWatch watch) {
+    private boolean isOfOtherSites(SiteAckWaiter watch) {
         return !watch.book().otherSite().equals(ids(mbr.get(), site.peer()));
     }
 
@@ -468,7 +469,7 @@ public final class LeaderServices implements SitePorts.Services, RaftEvents, Aut
      * tell which. Where nobody writes, this does.
      */
     private void tellStoragesApart() {
-        ProtectionWatch current;
+        SiteAckWaiter current;
         synchronized (this) {
             current = protection;
         }
@@ -477,7 +478,7 @@ public final class LeaderServices implements SitePorts.Services, RaftEvents, Aut
                     && log.leads()
                     && current.book().waitsForEntry(raft.lastIndex(log.lineage()))) {
                 log.submit(
-                        new Command.AuditNote(
+                        new StateCommand.AuditNote(
                                 self,
                                 "asked which storage of a node is alive",
                                 log.lineage().toString()));
@@ -491,12 +492,12 @@ public final class LeaderServices implements SitePorts.Services, RaftEvents, Aut
 
     /** The node that had drained is gone, or could not take it back: this one does. */
     private void takeBackDrain() {
-        Optional<Draining> drain = log.state().draining();
+        Optional<PendingSwitchover> drain = log.state().draining();
         if (drain.isPresent()
                 && !drains.getAsBoolean()
-                && PlannedMove.isLeftBehind(drain.get(), clock.instant())) {
+                && SwitchoverDrain.isLeftBehind(drain.get(), clock.instant())) {
             try {
-                log.submit(new Command.SwitchAbort("who had prepared it did not end it"));
+                log.submit(new StateCommand.SwitchAbort("who had prepared it did not end it"));
                 LOG.warn("A switchover that was left behind is taken back: {}", drain.get());
             } catch (ApiException e) {
                 LOG.info("The switchover that was left behind stands: {}", e.getMessage());
@@ -513,7 +514,7 @@ public final class LeaderServices implements SitePorts.Services, RaftEvents, Aut
 
     @Override
     public String agentOf(JobRecord job) {
-        return JobPlanner.agentOf(RecordView.in(log.state()), job).toString();
+        return JobPlanner.agentOf(StateQueries.in(log.state()), job).toString();
     }
 
     @Override
@@ -556,9 +557,9 @@ public final class LeaderServices implements SitePorts.Services, RaftEvents, Aut
             Thread.sleep(FAST);
         }
         log.submitWhileLeading(
-                new Command.ReplStateChange(
-                        new ReplState(
-                                ReplState.Mode.valueOf(state.name()),
+                new StateCommand.ReplStateChange(
+                        new ReplicationStatus(
+                                ReplicationStatus.Mode.valueOf(state.name()),
                                 ChronoUnit.MICROS.between(Instant.EPOCH, clock.instant()),
                                 Math.max(0, log.protectedIndex()))),
                 UUID.randomUUID());

@@ -1,19 +1,19 @@
 package io.holdfast.node.server;
 
-import io.holdfast.common.Listening;
+import io.holdfast.common.BindAddress;
 import io.holdfast.node.config.NodeConfig;
-import io.holdfast.node.console.Changes;
+import io.holdfast.node.console.ChangeNotifier;
 import io.holdfast.node.console.ConsoleApp;
-import io.holdfast.node.console.Place;
-import io.holdfast.node.view.Needs.Fact;
-import io.holdfast.replication.raft.RaftEvents;
+import io.holdfast.node.console.ConsoleNodeInfo;
+import io.holdfast.node.view.HealthChecks.Fact;
+import io.holdfast.replication.raft.RaftListener;
 import io.holdfast.replication.state.ClusterState;
-import io.holdfast.replication.state.RecordEvent;
+import io.holdfast.replication.state.StateChangeEvent;
 import io.holdfast.standard.Endpoint;
 import io.holdfast.transport.tls.TlsMaterial;
-import io.holdfast.web.model.Sites;
-import io.holdfast.web.page.ConsoleCertificate;
-import io.holdfast.web.page.ConsoleServer;
+import io.holdfast.web.model.SiteStatusSummary;
+import io.holdfast.web.page.HttpsCertificate;
+import io.holdfast.web.page.PageServer;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.util.ArrayList;
@@ -26,12 +26,12 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /** The console of a node. It starts beside the node's work: a site that comes up does not wait for its pages, nor end without them. */
-final class NodeConsole implements RaftEvents, AutoCloseable {
+final class NodeConsole implements RaftListener, AutoCloseable {
     private static final Logger LOG = LoggerFactory.getLogger(NodeConsole.class);
 
-    private final Changes changes = new Changes();
+    private final ChangeNotifier changes = new ChangeNotifier();
     private final NodeConfig config;
-    private CompletableFuture<Optional<ConsoleServer>> server =
+    private CompletableFuture<Optional<PageServer>> server =
             CompletableFuture.completedFuture(Optional.empty());
     private volatile Optional<Fact> trouble = Optional.empty();
 
@@ -59,27 +59,30 @@ final class NodeConsole implements RaftEvents, AutoCloseable {
 
     /** Where a node's process reaches its own REST API. */
     static Endpoint ownRest(NodeConfig config) throws IOException {
-        String host = Listening.host(config.listen().host());
+        String host = BindAddress.host(config.listen().host());
         return Endpoint.of(
                 InetAddress.getByName(host).isAnyLocalAddress() ? "127.0.0.1" : host,
                 config.listen().rest());
     }
 
-    private Optional<ConsoleServer> open(String cluster, TlsMaterial tls, Object... more) {
+    private Optional<PageServer> open(String cluster, TlsMaterial tls, Object... more) {
         Endpoint rest = config.listen().at(config.listen().rest());
         try {
-            Endpoint bound = Endpoint.of(Listening.host(rest.host()), rest.requirePort());
+            Endpoint bound = Endpoint.of(BindAddress.host(rest.host()), rest.requirePort());
 
             List<Object> beans = new ArrayList<>(List.of(more));
             beans.add(changes);
-            beans.add(new Place(cluster, config.node(), config.site().word(), ownRest(config)));
             beans.add(
-                    ConsoleCertificate.of(
+                    new ConsoleNodeInfo(
+                            cluster, config.node(), config.site().word(), ownRest(config)));
+            beans.add(
+                    HttpsCertificate.of(
                             config.file().resolveSibling("console"),
                             tls,
                             this::withoutCertificate));
-            ConsoleServer started = ConsoleApp.start(Sites.console(bound), beans.toArray());
-            LOG.info("The console is at https://{}", Sites.console(rest));
+            PageServer started =
+                    ConsoleApp.start(SiteStatusSummary.console(bound), beans.toArray());
+            LOG.info("The console is at https://{}", SiteStatusSummary.console(rest));
             return Optional.of(started);
         } catch (IOException | RuntimeException e) {
             LOG.error("This node goes on without a console", e);
@@ -97,7 +100,7 @@ final class NodeConsole implements RaftEvents, AutoCloseable {
 
     @Override
     public void changed(
-            UUID lineage, ClusterState state, long timeMicros, List<RecordEvent> events) {
+            UUID lineage, ClusterState state, long timeMicros, List<StateChangeEvent> events) {
         changes.tell();
     }
 
@@ -108,6 +111,6 @@ final class NodeConsole implements RaftEvents, AutoCloseable {
 
     @Override
     public void close() {
-        server.join().ifPresent(ConsoleServer::close);
+        server.join().ifPresent(PageServer::close);
     }
 }

@@ -1,88 +1,88 @@
 package io.holdfast.node.server;
 
 import io.holdfast.catalog.CatalogDatabase;
-import io.holdfast.catalog.PieceGate;
+import io.holdfast.catalog.PiecePresenceCheck;
 import io.holdfast.chunk.ChunkStore;
 import io.holdfast.chunk.folder.FolderChunkStore;
-import io.holdfast.common.AlarmKeeper;
-import io.holdfast.common.Listening;
+import io.holdfast.common.BindAddress;
+import io.holdfast.common.SecurityAlarmLog;
 import io.holdfast.common.config.ConfigException;
 import io.holdfast.modeswitch.SiteEvent;
 import io.holdfast.modeswitch.SiteRole;
-import io.holdfast.node.access.FourEyes;
-import io.holdfast.node.access.Gate;
-import io.holdfast.node.access.Registrar;
+import io.holdfast.node.access.ApprovalGate;
+import io.holdfast.node.access.ApprovalStore;
+import io.holdfast.node.access.Authorizer;
 import io.holdfast.node.api.Apis;
 import io.holdfast.node.api.NodeApi;
-import io.holdfast.node.audit.Audited;
-import io.holdfast.node.audit.AuditedReception;
-import io.holdfast.node.audit.Clerk;
-import io.holdfast.node.audit.Spool;
+import io.holdfast.node.audit.AuditInterceptor;
+import io.holdfast.node.audit.AuditLogSync;
+import io.holdfast.node.audit.AuditSpool;
+import io.holdfast.node.audit.AuditedJoinHandler;
 import io.holdfast.node.client.RestClient;
 import io.holdfast.node.config.NodeConfig;
-import io.holdfast.node.config.OwnStore;
-import io.holdfast.node.config.RoleFile;
-import io.holdfast.node.console.accounts.Visitors;
-import io.holdfast.node.history.Chronicle;
+import io.holdfast.node.config.NodeStoreBinding;
+import io.holdfast.node.config.SiteRoleFile;
+import io.holdfast.node.console.accounts.ConsoleAuthenticator;
 import io.holdfast.node.history.HistoryService;
+import io.holdfast.node.history.HistoryWriter;
+import io.holdfast.node.jobs.BackupResumer;
+import io.holdfast.node.jobs.DrProtectionMarker;
 import io.holdfast.node.jobs.GroupRestorer;
-import io.holdfast.node.jobs.JobJournal;
+import io.holdfast.node.jobs.JobProgressTracker;
 import io.holdfast.node.jobs.JobRunner;
-import io.holdfast.node.jobs.Protector;
-import io.holdfast.node.jobs.Scheduler;
-import io.holdfast.node.jobs.Successors;
-import io.holdfast.node.rehearsal.Rehearsals;
-import io.holdfast.node.rest.JoinDoor;
-import io.holdfast.node.rest.Portals;
+import io.holdfast.node.jobs.JobScheduler;
+import io.holdfast.node.rehearsal.RehearsalRunner;
+import io.holdfast.node.rest.JoinServer;
+import io.holdfast.node.rest.PortalSessions;
 import io.holdfast.node.rest.RestServer;
-import io.holdfast.node.retention.ClockGuard;
-import io.holdfast.node.retention.Garbage;
-import io.holdfast.node.service.AgentWatch;
+import io.holdfast.node.retention.ClockJumpDetector;
+import io.holdfast.node.retention.GcCoordinator;
+import io.holdfast.node.service.AccountService;
+import io.holdfast.node.service.AgentLivenessMonitor;
 import io.holdfast.node.service.AlertService;
-import io.holdfast.node.service.Attention;
-import io.holdfast.node.service.Certificates;
-import io.holdfast.node.service.DisasterService;
-import io.holdfast.node.service.FindService;
+import io.holdfast.node.service.CertificateManager;
+import io.holdfast.node.service.DrStatusService;
+import io.holdfast.node.service.FileSearchService;
 import io.holdfast.node.service.GroupRestoreService;
-import io.holdfast.node.service.IndexCare;
-import io.holdfast.node.service.Invitations;
+import io.holdfast.node.service.HealthCollector;
+import io.holdfast.node.service.InvitationService;
 import io.holdfast.node.service.JobSearch;
-import io.holdfast.node.service.LeaderView;
-import io.holdfast.node.service.Metrics;
+import io.holdfast.node.service.LeaderAckAdapter;
+import io.holdfast.node.service.NodeMetrics;
 import io.holdfast.node.service.NodeService;
-import io.holdfast.node.service.OwnerFacts;
-import io.holdfast.node.service.PeopleService;
-import io.holdfast.node.service.PieceLists;
-import io.holdfast.node.service.Status;
-import io.holdfast.node.signin.OpenSessions;
-import io.holdfast.node.signin.PortalDesks;
-import io.holdfast.node.site.GroupWatch;
+import io.holdfast.node.service.OwnerHealthFacts;
+import io.holdfast.node.service.PieceListService;
+import io.holdfast.node.service.SearchIndexScheduler;
+import io.holdfast.node.service.StatusService;
+import io.holdfast.node.signin.PortalSignInService;
+import io.holdfast.node.signin.SessionManager;
+import io.holdfast.node.site.AppliedStateListener;
 import io.holdfast.node.site.NodeSiteHandler;
-import io.holdfast.node.site.PeerWatch;
-import io.holdfast.node.site.RecoveredStart;
-import io.holdfast.node.site.SiteActions;
+import io.holdfast.node.site.PeerMonitor;
+import io.holdfast.node.site.PostRecoveryStart;
+import io.holdfast.node.site.RaftGroupMonitor;
 import io.holdfast.node.site.SiteController;
 import io.holdfast.node.site.SiteOperations;
-import io.holdfast.node.site.SiteRoster;
-import io.holdfast.node.site.StateFollower;
-import io.holdfast.node.state.Acknowledgements;
+import io.holdfast.node.site.SiteSwitchSteps;
+import io.holdfast.node.site.TopologyManager;
 import io.holdfast.node.state.ClusterLog;
 import io.holdfast.node.state.MbrFile;
-import io.holdfast.node.state.OldNodes;
-import io.holdfast.node.state.Peers;
-import io.holdfast.node.state.RecordView;
-import io.holdfast.node.stores.CatalogPump;
-import io.holdfast.node.stores.DiskWatch;
-import io.holdfast.node.stores.PoolKeeper;
-import io.holdfast.node.stores.Shipping;
-import io.holdfast.node.view.MethodNeeds;
-import io.holdfast.node.view.Needs.Fact;
-import io.holdfast.node.view.RecordLog;
-import io.holdfast.replication.raft.RaftEvents;
+import io.holdfast.node.state.MixedVersionGuard;
+import io.holdfast.node.state.PeerClients;
+import io.holdfast.node.state.StateQueries;
+import io.holdfast.node.state.WriteAckWaiter;
+import io.holdfast.node.stores.CatalogReplicator;
+import io.holdfast.node.stores.DiskSpaceMonitor;
+import io.holdfast.node.stores.PoolReconciler;
+import io.holdfast.node.stores.StoreReplication;
+import io.holdfast.node.view.ClusterEventLogger;
+import io.holdfast.node.view.HealthChecks.Fact;
+import io.holdfast.node.view.MethodHealthChecks;
 import io.holdfast.replication.raft.RaftHost;
+import io.holdfast.replication.raft.RaftListener;
 import io.holdfast.replication.raft.StorageAdmission;
 import io.holdfast.replication.raft.StorageIncarnation;
-import io.holdfast.replication.site.MachineReport;
+import io.holdfast.replication.site.HostHealthReport;
 import io.holdfast.replication.site.NodeStatus;
 import io.holdfast.replication.site.SiteAckSender;
 import io.holdfast.replication.site.SiteService;
@@ -135,7 +135,7 @@ final class NodeServer implements AutoCloseable {
     private final NodeConfig config;
     private int exitCode;
     private @Nullable RevocationList revocations;
-    private Supplier<List<AlarmKeeper.Alarm>> raised = List::of;
+    private Supplier<List<SecurityAlarmLog.Alarm>> raised = List::of;
 
     private NodeServer(NodeConfig config) {
         this.config = config;
@@ -179,9 +179,9 @@ final class NodeServer implements AutoCloseable {
     private void wire(Consumer<String> fatal) throws IOException, ConfigException {
         InstantSource clock = InstantSource.system();
         Site site = config.site();
-        NodeFiles files = new NodeFiles(config);
-        RoleFile role = files.role();
-        OwnStore ownStore = new OwnStore(config);
+        NodeStartupFiles files = new NodeStartupFiles(config);
+        SiteRoleFile role = files.role();
+        NodeStoreBinding ownStore = new NodeStoreBinding(config);
         ownStore.requirePresent();
         EpochGuard guard = files.guard(role);
         TlsMaterial tls = TlsMaterial.load(config.identity());
@@ -191,18 +191,18 @@ final class NodeServer implements AutoCloseable {
         tls.obey(revocations);
         UUID cluster = tls.identity().cluster();
         AtomicReference<ClusterLog> logRef = new AtomicReference<>();
-        AlarmKeeper alarms =
-                new AlarmKeeper(
+        SecurityAlarmLog alarms =
+                new SecurityAlarmLog(
                         clock,
                         subject -> {
                             ClusterLog known = logRef.get();
                             return known == null
                                     ? subject
-                                    : RecordView.in(known.state()).subject(subject);
+                                    : StateQueries.in(known.state()).subject(subject);
                         });
         raised = alarms::alarms;
         MbrFile mbrFile = own(MbrFile.open(config.mbr(), config.identity(), cluster));
-        Peers peers = own(new Peers(tls, guard::max, mbrFile::current, alarms, clock));
+        PeerClients peers = own(new PeerClients(tls, guard::max, mbrFile::current, alarms, clock));
         ChannelCache siteChannels = own(new ChannelCache(tls, alarms));
 
         // Raft, and what listens to it.
@@ -210,8 +210,8 @@ final class NodeServer implements AutoCloseable {
         UUID incarnation = StorageIncarnation.readOrCreate(raftFolder, UUID::randomUUID);
         StorageAdmission admission = StorageAdmission.of(raftFolder);
         AtomicReference<RaftHost> raftRef = new AtomicReference<>();
-        PeerWatch watch =
-                new PeerWatch(
+        PeerMonitor watch =
+                new PeerMonitor(
                         config.node(),
                         site,
                         mbrFile::current,
@@ -234,10 +234,10 @@ final class NodeServer implements AutoCloseable {
                                         admission.admit();
                                     }
                                 }));
-        RaftFan events = new RaftFan();
-        events.to(new RecordLog(clock));
+        RaftEventFanout events = new RaftEventFanout();
+        events.to(new ClusterEventLogger(clock));
         events.to(
-                new RaftEvents() {
+                new RaftListener() {
                     @Override
                     public void leaderReady(UUID lineage, long term) {
                         admission.admit();
@@ -270,11 +270,11 @@ final class NodeServer implements AutoCloseable {
                             }
                         },
                         alarms);
-        log.heed(new OldNodes(watch::versions));
+        log.heed(new MixedVersionGuard(watch::versions));
         logRef.set(log);
         peers.follows(log::state);
-        SiteActions actions =
-                new SiteActions(
+        SiteSwitchSteps actions =
+                new SiteSwitchSteps(
                         config.node(),
                         site,
                         mbrFile::current,
@@ -289,38 +289,42 @@ final class NodeServer implements AutoCloseable {
         actions.closedState().ifPresent(log::remember);
 
         // Bytes and catalog.
-        StorageParts storage =
-                new StorageParts(config, started::add, log, guard, mbrFile::current, alarms, clock);
+        StorageWiring storage =
+                new StorageWiring(
+                        config, started::add, log, guard, mbrFile::current, alarms, clock);
         storage.open(ownStore, raft, events, revocations);
         Optional<FolderChunkStore> folder = storage.folder();
         Optional<ChunkStore> store = folder.map(s -> s);
-        Shipping shipping = storage.ship(cluster);
-        AtomicReference<Rehearsals> rehearsalsRef = new AtomicReference<>();
+        StoreReplication shipping = storage.ship(cluster);
+        AtomicReference<RehearsalRunner> rehearsalsRef = new AtomicReference<>();
         storage.serve(
                 shipping,
                 peers,
-                epoch -> DataServers.here(epoch, log, controllerRef.get(), rehearsalsRef.get()));
-        PieceGate gate = DataServers.gate(store, peers, log, site, controllerRef::get);
+                epoch ->
+                        ChunkStoreServer.here(
+                                epoch, log, controllerRef.get(), rehearsalsRef.get()));
+        PiecePresenceCheck gate =
+                ChunkStoreServer.gate(store, peers, log, site, controllerRef::get);
         Optional<CatalogDatabase> catalog =
                 own(new CatalogServer(config, tls, guard, gate, alarms, fatal)).start(log::state);
 
         // Jobs and sites.
-        JobJournal journal = new JobJournal(config.data().resolve("job-logs"));
+        JobProgressTracker journal = new JobProgressTracker(config.data().resolve("job-logs"));
         JobRunner jobs = own(new JobRunner(log, peers, journal, alarms));
-        Protector protector = new Protector(log, peers);
-        protector.distrustsWhile(() -> shipping.isProtectionHurt(watch));
-        CatalogPump pump = new CatalogPump(log::state, peers, CatalogPump.SWEEP);
-        Scheduler scheduler = new Scheduler(log::state, clock);
-        AtomicReference<Certificates> certificatesRef = new AtomicReference<>();
-        DiskWatch disks =
-                new DiskWatch(
+        DrProtectionMarker marker = new DrProtectionMarker(log, peers);
+        marker.distrustsWhile(() -> shipping.isProtectionHurt(watch));
+        CatalogReplicator pump = new CatalogReplicator(log::state, peers, CatalogReplicator.SWEEP);
+        JobScheduler scheduler = new JobScheduler(log::state, clock);
+        AtomicReference<CertificateManager> certificatesRef = new AtomicReference<>();
+        DiskSpaceMonitor disks =
+                new DiskSpaceMonitor(
                         List.of(
                                 config.data(),
                                 config.data().resolve("store"),
                                 config.data().resolve("catalog")),
                         clock);
         AlertService alerts = new AlertService(config, tls.key(), log, watch, clock);
-        Supplier<MachineReport> machine =
+        Supplier<HostHealthReport> machine =
                 () -> machine(clock.instant(), disks, storage, alerts, certificatesRef.get());
         NodeSiteHandler handler =
                 new NodeSiteHandler(
@@ -349,27 +353,27 @@ final class NodeServer implements AutoCloseable {
                                 actions,
                                 handler,
                                 jobs,
-                                protector,
+                                marker,
                                 pump,
                                 scheduler,
                                 mbrFile::current,
                                 files.seed(),
                                 clock));
-        Garbage garbage =
-                new Garbage(
+        GcCoordinator gc =
+                new GcCoordinator(
                         config.node(),
                         site,
                         log,
                         watch,
                         peers,
-                        protector::isShown,
+                        marker::isShown,
                         config.collection().every(),
                         config.collection().undelete(),
                         config.collection().grace(),
-                        own(ClockGuard.start(config.data().resolve("clock"), clock)),
+                        own(ClockJumpDetector.start(config.data().resolve("clock"), clock)),
                         clock);
-        services.collects(garbage::round);
-        services.keepsPools(PoolKeeper.byGrid(log, peers)::round);
+        services.collects(gc::round);
+        services.keepsPools(PoolReconciler.byGrid(log, peers)::round);
         SiteOperations operations =
                 new SiteOperations(
                         config.node(),
@@ -395,27 +399,29 @@ final class NodeServer implements AutoCloseable {
                                 operations));
         controllerRef.set(controller);
         handler.bind(controller);
-        Acknowledgements acks =
-                new Acknowledgements(
-                        new LeaderView(log, controller, clock), config.replication().degrade());
+        WriteAckWaiter acks =
+                new WriteAckWaiter(
+                        new LeaderAckAdapter(log, controller, clock),
+                        config.replication().degrade());
         services.overdueWhile(acks::isOverdue);
         var pool = TlsIdentity.pool(tls);
         Function<Endpoint, NodeApi> nodes =
                 endpoint -> RestClient.of(pool, new TlsIdentity(tls), endpoint).api();
         Path auditFolder = config.data().resolve("audit");
-        Spool audit = own(new Spool(auditFolder, config.node(), clock, controller.tempo()::stir));
-        Clerk clerk =
-                new Clerk(
+        AuditSpool audit =
+                own(new AuditSpool(auditFolder, config.node(), clock, controller.tempo()::stir));
+        AuditLogSync sync =
+                new AuditLogSync(
                         auditFolder,
                         audit,
-                        new NodeFellows(config.node(), log, controller, watch, nodes),
+                        new NodeAuditPeers(config.node(), log, controller, watch, nodes),
                         clock);
-        AgentWatch agents = own(AgentWatch.start(site, log::state, clock));
+        AgentLivenessMonitor agents = own(AgentLivenessMonitor.start(site, log::state, clock));
         NodeConsole console = new NodeConsole(config);
-        NodeMethods around = new NodeMethods(config, mbrFile, watch, controller, nodes);
+        NodeMethodPeers around = new NodeMethodPeers(config, mbrFile, watch, controller, nodes);
         var methods = own(around.start(log, peers, jobs));
-        Attention attention =
-                new Attention(
+        HealthCollector collector =
+                new HealthCollector(
                         config.node(),
                         site,
                         log,
@@ -428,21 +434,21 @@ final class NodeServer implements AutoCloseable {
                         () ->
                                 Stream.of(
                                                 pump.facts().stream(),
-                                                garbage.facts().stream(),
-                                                FourEyes.facts(
+                                                gc.facts().stream(),
+                                                ApprovalGate.facts(
                                                         log.state(), revocations, clock.instant()),
-                                                OwnerFacts.of(log.state(), clock.instant()),
-                                                clerk.facts(),
+                                                OwnerHealthFacts.of(log.state(), clock.instant()),
+                                                sync.facts(),
                                                 agents.facts(),
                                                 console.facts(),
-                                                MethodNeeds.facts(methods.failures()),
+                                                MethodHealthChecks.facts(methods.failures()),
                                                 storage.facts())
                                         .<Fact>flatMap(facts -> facts)
                                         .toList(),
                         alarms,
                         clock);
-        Metrics metrics =
-                new Metrics(
+        NodeMetrics metrics =
+                new NodeMetrics(
                         config.node(),
                         site,
                         log,
@@ -450,27 +456,27 @@ final class NodeServer implements AutoCloseable {
                         acks,
                         shipping,
                         folder,
-                        protector::isShown,
-                        attention,
+                        marker::isShown,
+                        collector,
                         alarms,
                         clock);
-        Status status =
-                new Status(
+        StatusService status =
+                new StatusService(
                         config.node(),
                         site,
                         log,
                         watch,
                         peers,
-                        protector,
+                        marker,
                         shipping,
                         acks,
                         mbrFile::current,
-                        attention,
+                        collector,
                         clock);
         own(status::close);
         status.bind(controller);
-        Rehearsals rehearsals =
-                new Rehearsals(
+        RehearsalRunner rehearsals =
+                new RehearsalRunner(
                         config,
                         raft,
                         files.settings(),
@@ -483,14 +489,14 @@ final class NodeServer implements AutoCloseable {
                         clock,
                         new SecureRandom());
         rehearsalsRef.set(rehearsals);
-        Certificates certificates =
+        CertificateManager certificates =
                 own(
                         files.certificates(
                                 tls, storage.tls(), revocations, log, controller::role, clock));
         certificatesRef.set(certificates);
         metrics.tells(certificates::known);
         metrics.countsRefusalsOf(storage::budgets);
-        SiteRoster roster = new SiteRoster(raft, log, watch, controller::state);
+        TopologyManager roster = new TopologyManager(raft, log, watch, controller::state);
         services.removesSites(roster::finishRemoval);
 
         NodeService api =
@@ -500,13 +506,13 @@ final class NodeServer implements AutoCloseable {
                         controller,
                         jobs,
                         journal,
-                        protector,
+                        marker,
                         peers,
                         status,
                         acks,
                         metrics,
                         rehearsals,
-                        garbage,
+                        gc,
                         roster,
                         alerts,
                         certificates,
@@ -515,15 +521,15 @@ final class NodeServer implements AutoCloseable {
                         new SecureRandom());
         scheduler.startsWith(api::startScheduled);
         scheduler.heeds(jobs::isAtWork, pump::silent);
-        services.takesUp(new Successors(log, jobs, api::requireGreenIsPossible)::round);
+        services.takesUp(new BackupResumer(log, jobs, api::requireGreenIsPossible)::round);
         scheduler.rehearsesWith(api::rehearse);
         services.chronicles(
-                () -> new Chronicle(log::state, peers::catalog, status::stores, clock)::round);
-        FindService finder = new FindService(api.serving(), log, peers);
-        services.indexes(new IndexCare(log::state, finder::index, clock));
+                () -> new HistoryWriter(log::state, peers::catalog, status::stores, clock)::round);
+        FileSearchService finder = new FileSearchService(api.serving(), log, peers);
+        services.indexes(new SearchIndexScheduler(log::state, finder::index, clock));
         Consumer<Mbr> ifListed =
                 next -> next.node(config.node()).ifPresent(_ -> mbrFile.update(next, guard.max()));
-        events.to(new StateFollower(log::lineage, controller::post, ifListed));
+        events.to(new AppliedStateListener(log::lineage, controller::post, ifListed));
         events.to(controller.tempo());
         services.restsBy(controller.tempo());
         events.to(services);
@@ -531,9 +537,9 @@ final class NodeServer implements AutoCloseable {
         services.restoresGroups(
                 GroupRestorer.of(log, peers, controller::mayCommand, alarms, audit, clock));
         services.drainsWhile(() -> controller.state().role() == SiteRole.DRAINING);
-        GroupWatch group =
+        RaftGroupMonitor group =
                 own(
-                        new GroupWatch(
+                        new RaftGroupMonitor(
                                 raft,
                                 log,
                                 mbrFile::current,
@@ -551,66 +557,75 @@ final class NodeServer implements AutoCloseable {
                                 Set.of(PeerIdentity.NODE))
                         .start());
         controller.start(role);
-        own(RecoveredStart.begin(config.data(), controller, watch));
+        own(PostRecoveryStart.begin(config.data(), controller, watch));
         mbrFile.whenWritten(
                 next -> controller.post(new SiteEvent.SitesChanged(files.machineConfig(next))));
         group.start(controller.tempo());
         shipping.start(controller);
-        own(alerts).start(controller, attention);
+        own(alerts).start(controller, collector);
         storage.start(controller.tempo());
         certificates.start(controller.tempo());
-        own(clerk).start(controller.tempo());
+        own(sync).start(controller.tempo());
         List<Object> parts = new ArrayList<>(List.of(api));
-        parts.add(new PieceLists(api.serving(), log, peers, protector, status));
-        parts.add(new DisasterService(log, watch, controller, mbrFile::current, clock));
+        parts.add(new PieceListService(api.serving(), log, peers, marker, status));
+        parts.add(new DrStatusService(log, watch, controller, mbrFile::current, clock));
         parts.add(finder);
         parts.add(new GroupRestoreService(api.serving(), log, peers, clock));
-        PeopleService people = new PeopleService(api.serving(), log, tls, config.identity(), clock);
+        AccountService people =
+                new AccountService(api.serving(), log, tls, config.identity(), clock);
         parts.add(people);
-        OwnerParts owners = own(new OwnerParts(config, tls, api, log, peers, controller, clock));
+        OwnerWiring owners = own(new OwnerWiring(config, tls, api, log, peers, controller, clock));
         parts.add(owners.api);
-        parts.add(clerk.api());
+        parts.add(sync.api());
         parts.add(
                 HistoryService.of(
                         site,
                         log::state,
                         peers,
                         status::stores,
-                        protector,
+                        marker,
                         agents::facts,
                         other -> watch.silentSince(other).isPresent(),
                         clock));
-        parts.add(new JobSearch(log::state, api, journal, protector, clock));
+        parts.add(new JobSearch(log::state, api, journal, marker, clock));
         parts.add(methods);
-        Registrar registrar = Registrar.of(log, api.serving());
+        ApprovalStore registrar = ApprovalStore.of(log, api.serving());
         NodeApi whole = Apis.of(parts.toArray());
-        FourEyes eyes = new FourEyes(config.node(), whole, registrar, revocations, audit, clock);
+        ApprovalGate eyes =
+                new ApprovalGate(config.node(), whole, registrar, revocations, audit, clock);
         NodeApi gated =
-                Audited.around(Gate.before(eyes.api(), log::state, clock), audit, log::state);
+                AuditInterceptor.around(
+                        Authorizer.before(eyes.api(), log::state, clock), audit, log::state);
         if (site == Site.WITNESS || config.roles().equals(Set.of(NodeConfig.STORAGE))) {
-            own(RestServer.start(config, tls, gated, alarms, audit, Portals.NONE));
+            own(RestServer.start(config, tls, gated, alarms, audit, PortalSessions.NONE));
         } else {
-            OpenSessions open = own(new OpenSessions(config, tls, people, clock));
-            Portals portals =
-                    new PortalDesks(open, audit, whole, owners.feed, NodeConsole.ownRest(config));
+            SessionManager open = own(new SessionManager(config, tls, people, clock));
+            PortalSessions portals =
+                    new PortalSignInService(
+                            open, audit, whole, owners.feed, NodeConsole.ownRest(config));
             own(RestServer.start(config, tls, gated, alarms, audit, portals));
             own(
-                    JoinDoor.open(
+                    JoinServer.open(
                             config,
                             tls,
-                            new AuditedReception(
-                                    Invitations.of(config, tls, api, alarms, clock),
+                            new AuditedJoinHandler(
+                                    InvitationService.of(config, tls, api, alarms, clock),
                                     audit,
                                     log::state)));
             own(console)
-                    .start(mbrFile.current().name(), tls, gated, new Visitors(open, audit), clock);
+                    .start(
+                            mbrFile.current().name(),
+                            tls,
+                            gated,
+                            new ConsoleAuthenticator(open, audit),
+                            clock);
             events.to(console);
         }
         own(rehearsals);
     }
 
     private InetSocketAddress address(int port) {
-        return new InetSocketAddress(Listening.host(config.listen().host()), port);
+        return new InetSocketAddress(BindAddress.host(config.listen().host()), port);
     }
 
     /** The leader of a lineage, when it is another node: whom this member acknowledges to. */
@@ -624,17 +639,17 @@ final class NodeServer implements AutoCloseable {
     }
 
     /** What this node has raised. */
-    List<AlarmKeeper.Alarm> alarms() {
+    List<SecurityAlarmLog.Alarm> alarms() {
         return raised.get();
     }
 
     private static NodeStatus status(
             Site site,
             ClusterLog log,
-            PeerWatch watch,
+            PeerMonitor watch,
             SiteController controller,
-            Shipping shipping,
-            MachineReport machine) {
+            StoreReplication shipping,
+            HostHealthReport machine) {
         return new NodeStatus(
                 site,
                 controller == null ? "BOOT" : controller.role(),
@@ -646,18 +661,18 @@ final class NodeServer implements AutoCloseable {
                 controller == null ? 0 : controller.state().config().revision());
     }
 
-    private MachineReport machine(
+    private HostHealthReport machine(
             Instant now,
-            DiskWatch disks,
-            StorageParts storage,
+            DiskSpaceMonitor disks,
+            StorageWiring storage,
             AlertService alerts,
-            @Nullable Certificates certificates) {
-        return new MachineReport(
+            @Nullable CertificateManager certificates) {
+        return new HostHealthReport(
                 ChronoUnit.MICROS.between(Instant.EPOCH, now),
                 disks.look(),
                 certificates == null ? List.of() : certificates.ending(),
                 alerts.mute(),
-                storage.folder().flatMap(FolderChunkStore::bucket).map(DataServers::bucket),
+                storage.folder().flatMap(FolderChunkStore::bucket).map(ChunkStoreServer::bucket),
                 storage.intake(disks),
                 HandshakeLimiter.floods(),
                 alarms());

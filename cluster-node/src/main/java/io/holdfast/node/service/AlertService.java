@@ -1,18 +1,18 @@
 package io.holdfast.node.service;
 
-import io.holdfast.node.alerts.Sight;
-import io.holdfast.node.alerts.Teller;
+import io.holdfast.node.alerts.AlertDispatcher;
+import io.holdfast.node.alerts.HealthSnapshot;
 import io.holdfast.node.api.AlertApi.AlertTrial;
 import io.holdfast.node.api.AlertApi.AlertTried;
 import io.holdfast.node.api.ApiException;
 import io.holdfast.node.api.NodeApi;
 import io.holdfast.node.api.StatusView.Need;
 import io.holdfast.node.config.NodeConfig;
-import io.holdfast.node.site.PeerWatch;
+import io.holdfast.node.site.PeerMonitor;
 import io.holdfast.node.site.SiteController;
 import io.holdfast.node.state.ClusterLog;
-import io.holdfast.node.state.RecordView;
-import io.holdfast.replication.site.MachineReport;
+import io.holdfast.node.state.StateQueries;
+import io.holdfast.replication.site.HostHealthReport;
 import io.holdfast.replication.state.ClusterState;
 import io.holdfast.standard.Mbr;
 import io.holdfast.standard.NodeAddress;
@@ -33,7 +33,7 @@ import java.util.stream.Collectors;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** Shows the {@link Teller} of this node what status would say, again and again; and has all nodes send a test. */
+/** Shows the {@link AlertDispatcher} of this node what status would say, again and again; and has all nodes send a test. */
 public final class AlertService implements AutoCloseable {
     private static final Logger LOG = LoggerFactory.getLogger(AlertService.class);
     private static final Duration BUSY = Duration.ofSeconds(5);
@@ -42,24 +42,25 @@ public final class AlertService implements AutoCloseable {
     private final ExecutorService threads = Executors.newVirtualThreadPerTaskExecutor();
     private final String self;
     private final ClusterLog log;
-    private final PeerWatch watch;
-    private final Teller teller;
+    private final PeerMonitor watch;
+    private final AlertDispatcher dispatcher;
 
     /** @param key of this node's certificate */
     public AlertService(
             NodeConfig config,
             PrivateKey key,
             ClusterLog log,
-            PeerWatch watch,
+            PeerMonitor watch,
             InstantSource clock) {
         this.self = config.node();
         this.log = log;
         this.watch = watch;
-        this.teller = new Teller(self, config.data(), key, log::submit, threads, clock);
+        this.dispatcher =
+                new AlertDispatcher(self, config.data(), key, log::submit, threads, clock);
     }
 
     /** Begins to look. */
-    public void start(SiteController controller, Attention attention) {
+    public void start(SiteController controller, HealthCollector collector) {
         threads.execute(() -> {
             long began = System.nanoTime();
             while (!threads.isShutdown()) {
@@ -68,9 +69,9 @@ public final class AlertService implements AutoCloseable {
                     if (controller.state().config().leaves()) {
                         continue; // it knows no more how the cluster stands
                     }
-                    teller.round(
+                    dispatcher.round(
                             log.state(),
-                            () -> sight(controller, attention),
+                            () -> sight(controller, collector),
                             Duration.ofNanos(System.nanoTime() - began));
                 } catch (InterruptedException e) {
                     return;
@@ -81,13 +82,13 @@ public final class AlertService implements AutoCloseable {
         });
     }
 
-    private Sight sight(SiteController controller, Attention attention) {
+    private HealthSnapshot sight(SiteController controller, HealthCollector collector) {
         boolean led = controller.serves();
         ClusterState state = log.state();
-        List<Need> needs = attention.needsWithOwnAlarms();
+        List<Need> needs = collector.needsWithOwnAlarms();
         Set<String> silent = new HashSet<>();
         Map<String, Set<String>> peers = new HashMap<>();
-        for (PeerWatch.Seen seen : watch.all()) {
+        for (PeerMonitor.PeerStatus seen : watch.all()) {
             String node = seen.node().id();
             if (seen.reachable()) {
                 seen.description()
@@ -96,7 +97,7 @@ public final class AlertService implements AutoCloseable {
                                 peers.put(
                                         node,
                                         d.machine().mute().stream()
-                                                .map(MachineReport.Mute::alert)
+                                                .map(HostHealthReport.UnsentAlert::alert)
                                                 .collect(Collectors.toSet())));
             } else if (state.mbr()
                     .flatMap(m -> m.siteOf(node))
@@ -106,18 +107,18 @@ public final class AlertService implements AutoCloseable {
             }
         }
         // Asked before and after: some needs are known to a leader alone.
-        Sight.Leader leader =
+        HealthSnapshot.Leader leader =
                 led && controller.serves()
-                        ? Sight.Leader.SELF
+                        ? HealthSnapshot.Leader.SELF
                         : controller.activeLeader().isPresent()
-                                ? Sight.Leader.OTHER
-                                : Sight.Leader.NONE;
-        return new Sight(state, needs, leader, silent, peers);
+                                ? HealthSnapshot.Leader.OTHER
+                                : HealthSnapshot.Leader.NONE;
+        return new HealthSnapshot(state, needs, leader, silent, peers);
     }
 
     /** The alerts that this node cannot send. */
-    public List<MachineReport.Mute> mute() {
-        return teller.mute();
+    public List<HostHealthReport.UnsentAlert> mute() {
+        return dispatcher.mute();
     }
 
     List<AlertTried> test(AlertTrial trial, Function<NodeAddress, NodeApi> nodes) {
@@ -131,11 +132,11 @@ public final class AlertService implements AutoCloseable {
                                         "Node " + self + " knows no alert " + name,
                                         "See: holdfast alert list"))
                         .resource();
-        Mbr mbr = RecordView.in(state).mbr();
+        Mbr mbr = StateQueries.in(state).mbr();
         List<AlertTried> all = new ArrayList<>();
-        all.add(new AlertTried(name, self, teller.test(mbr.name(), alert).orElse(null)));
-        if (!Serving.isSentOn()) {
-            for (PeerWatch.Seen other : watch.round()) {
+        all.add(new AlertTried(name, self, dispatcher.test(mbr.name(), alert).orElse(null)));
+        if (!LeaderRouter.isSentOn()) {
+            for (PeerMonitor.PeerStatus other : watch.round()) {
                 try {
                     all.addAll(
                             other.reachable()

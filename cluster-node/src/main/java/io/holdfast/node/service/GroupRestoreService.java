@@ -4,11 +4,11 @@ import io.holdfast.node.api.ApiException;
 import io.holdfast.node.api.Caller;
 import io.holdfast.node.api.GroupRestoreApi;
 import io.holdfast.node.api.Saved;
-import io.holdfast.node.jobs.GroupJob;
-import io.holdfast.node.jobs.GroupPlanner;
+import io.holdfast.node.jobs.GroupRestoreJob;
+import io.holdfast.node.jobs.GroupRestorePlanner;
 import io.holdfast.node.state.ClusterLog;
-import io.holdfast.node.state.Peers;
-import io.holdfast.node.state.RecordView;
+import io.holdfast.node.state.PeerClients;
+import io.holdfast.node.state.StateQueries;
 import io.holdfast.replication.state.ClusterState;
 import io.holdfast.standard.CatalogRecord;
 import io.holdfast.transport.wire.RemoteException;
@@ -22,14 +22,15 @@ public final class GroupRestoreService implements GroupRestoreApi {
     private static final String LIST = "See: holdfast group restores";
     private static final int TRIES = 3;
 
-    private final Serving serving;
+    private final LeaderRouter router;
     private final ClusterLog log;
-    private final Peers peers;
+    private final PeerClients peers;
     private final InstantSource clock;
 
     /** A part of the node's API. */
-    public GroupRestoreService(Serving serving, ClusterLog log, Peers peers, InstantSource clock) {
-        this.serving = serving;
+    public GroupRestoreService(
+            LeaderRouter router, ClusterLog log, PeerClients peers, InstantSource clock) {
+        this.router = router;
         this.log = log;
         this.peers = peers;
         this.clock = clock;
@@ -39,24 +40,24 @@ public final class GroupRestoreService implements GroupRestoreApi {
 
     @Override
     public Saved<GroupRestore> prepareGroupRestore(GroupPlan plan) {
-        return serving.saveAnyway(leader -> leader.prepareGroupRestore(plan), () -> prepare(plan));
+        return router.saveAnyway(leader -> leader.prepareGroupRestore(plan), () -> prepare(plan));
     }
 
     private synchronized GroupRestore prepare(GroupPlan plan) {
-        Optional<GroupJob> known = GroupJob.find(log.state(), plan.id());
+        Optional<GroupRestoreJob> known = GroupRestoreJob.find(log.state(), plan.id());
         known.ifPresent(GroupRestoreService::requireOwn);
         // A job that is whole stays as it is: a second person may be reading it.
         if (known.filter(job -> job.isWhole(log.state()) || job.state() != GroupState.PREPARED)
                 .isEmpty()) {
-            RecordView lookup = RecordView.in(log.state());
-            GroupPlanner.prepare(
+            StateQueries lookup = StateQueries.in(log.state());
+            GroupRestorePlanner.prepare(
                             plan, lookup, piece -> row(lookup, piece), caller(), clock.instant())
                     .forEach(log::submit);
         }
         return job(plan.id()).view(log.state(), false);
     }
 
-    private CatalogRecord row(RecordView lookup, UUID piece) {
+    private CatalogRecord row(StateQueries lookup, UUID piece) {
         try {
             return peers.catalogRow(lookup, piece).record();
         } catch (RemoteException e) {
@@ -68,7 +69,7 @@ public final class GroupRestoreService implements GroupRestoreApi {
         return Caller.current().orElseThrow().id();
     }
 
-    private static void requireOwn(GroupJob job) {
+    private static void requireOwn(GroupRestoreJob job) {
         if (!job.terms().by().equals(caller())) {
             throw ApiException.forbidden(
                     "Refused: group restore " + job.id() + " is that of " + job.terms().by(),
@@ -78,12 +79,12 @@ public final class GroupRestoreService implements GroupRestoreApi {
 
     @Override
     public Saved<GroupRestore> startGroupRestore(GroupStart start) {
-        return serving.saveAnyway(
+        return router.saveAnyway(
                 leader -> leader.startGroupRestore(start), () -> start(start.id()));
     }
 
     private synchronized GroupRestore start(UUID id) {
-        GroupJob job = job(id);
+        GroupRestoreJob job = job(id);
         requireOwn(job);
         if (!job.isWhole(log.state())
                 || job.state() == GroupState.CANCELLING
@@ -103,12 +104,12 @@ public final class GroupRestoreService implements GroupRestoreApi {
 
     @Override
     public Saved<GroupRestore> cancelGroupRestore(UUID id) {
-        return serving.saveAnyway(leader -> leader.cancelGroupRestore(id), () -> cancel(id));
+        return router.saveAnyway(leader -> leader.cancelGroupRestore(id), () -> cancel(id));
     }
 
     private synchronized GroupRestore cancel(UUID id) {
         for (int tries = 1; ; tries++) {
-            GroupJob job = job(id);
+            GroupRestoreJob job = job(id);
             if (job.state() != GroupState.PREPARED && job.state() != GroupState.RUNNING) {
                 return job.view(log.state(), false);
             }
@@ -126,7 +127,7 @@ public final class GroupRestoreService implements GroupRestoreApi {
     @Override
     public List<GroupRestore> groupRestores() {
         ClusterState state = log.state();
-        return GroupJob.all(state).stream().map(job -> job.view(state, false)).toList();
+        return GroupRestoreJob.all(state).stream().map(job -> job.view(state, false)).toList();
     }
 
     @Override
@@ -135,12 +136,12 @@ public final class GroupRestoreService implements GroupRestoreApi {
         return job(state, id).view(state, true);
     }
 
-    private GroupJob job(UUID id) {
+    private GroupRestoreJob job(UUID id) {
         return job(log.state(), id);
     }
 
-    private static GroupJob job(ClusterState state, UUID id) {
-        return GroupJob.find(state, id)
+    private static GroupRestoreJob job(ClusterState state, UUID id) {
+        return GroupRestoreJob.find(state, id)
                 .orElseThrow(() ->
                         new ApiException(
                                 ApiException.Kind.NOT_FOUND,

@@ -4,10 +4,10 @@ import io.holdfast.node.api.JobSearchApi;
 import io.holdfast.node.api.JobView;
 import io.holdfast.node.api.Requests;
 import io.holdfast.node.history.HistoryService;
-import io.holdfast.node.history.JobRows;
-import io.holdfast.node.jobs.JobJournal;
-import io.holdfast.node.jobs.Protector;
-import io.holdfast.node.state.RecordView;
+import io.holdfast.node.history.JobQueries;
+import io.holdfast.node.jobs.DrProtectionMarker;
+import io.holdfast.node.jobs.JobProgressTracker;
+import io.holdfast.node.state.StateQueries;
 import io.holdfast.replication.state.ClusterState;
 import io.holdfast.replication.state.JobRecord;
 import io.holdfast.replication.state.JobState;
@@ -22,29 +22,29 @@ import org.jspecify.annotations.Nullable;
 public final class JobSearch implements JobSearchApi {
     private final Supplier<ClusterState> record;
     private final NodeService node;
-    private final JobJournal journal;
-    private final Protector protector;
+    private final JobProgressTracker journal;
+    private final DrProtectionMarker marker;
     private final InstantSource clock;
 
     /** Of one node. */
     public JobSearch(
             Supplier<ClusterState> record,
             NodeService node,
-            JobJournal journal,
-            Protector protector,
+            JobProgressTracker journal,
+            DrProtectionMarker marker,
             InstantSource clock) {
         this.record = record;
         this.node = node;
         this.journal = journal;
-        this.protector = protector;
+        this.marker = marker;
         this.clock = clock;
     }
 
     @Override
     public Found searchJobs(Search search) {
         ClusterState state = record.get();
-        var _ = RecordView.in(state).mbr(); // refuses while this node has no record
-        return new JobRows(state, protector.shown())
+        var _ = StateQueries.in(state).mbr(); // refuses while this node has no record
+        return new JobQueries(state, marker.shown())
                 .search(
                         search,
                         client -> HistoryService.isVisible(state, client),
@@ -66,8 +66,8 @@ public final class JobSearch implements JobSearchApi {
 
     private Course course(UUID id) {
         ClusterState state = record.get();
-        JobRecord job = JobService.record(RecordView.in(state), id);
-        JobRows rows = new JobRows(state, protector.shown());
+        JobRecord job = JobService.record(StateQueries.in(state), id);
+        JobQueries rows = new JobQueries(state, marker.shown());
         return new Course(
                 rows.row(
                         job,

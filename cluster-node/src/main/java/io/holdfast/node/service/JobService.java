@@ -5,23 +5,23 @@ import io.holdfast.node.api.ApiException;
 import io.holdfast.node.api.Caller;
 import io.holdfast.node.api.JobView;
 import io.holdfast.node.api.Requests;
-import io.holdfast.node.jobs.JobJournal;
+import io.holdfast.node.jobs.DrProtectionMarker;
 import io.holdfast.node.jobs.JobPlanner;
+import io.holdfast.node.jobs.JobProgressTracker;
 import io.holdfast.node.jobs.JobRunner;
-import io.holdfast.node.jobs.OwnersCopies;
-import io.holdfast.node.jobs.Protector;
-import io.holdfast.node.jobs.TypedOutput;
-import io.holdfast.node.state.Acknowledgements;
+import io.holdfast.node.jobs.OutputIdentifierCheck;
+import io.holdfast.node.jobs.OwnerCopyRestores;
 import io.holdfast.node.state.ClusterLog;
-import io.holdfast.node.state.RecordView;
-import io.holdfast.node.state.RecordView.Client;
-import io.holdfast.node.view.ScheduledBackups;
-import io.holdfast.node.view.Views;
+import io.holdfast.node.state.StateQueries;
+import io.holdfast.node.state.StateQueries.Client;
+import io.holdfast.node.state.WriteAckWaiter;
+import io.holdfast.node.view.ApiViews;
+import io.holdfast.node.view.BackupFreshness;
 import io.holdfast.replication.state.ClusterState;
-import io.holdfast.replication.state.Command;
 import io.holdfast.replication.state.JobRecord;
 import io.holdfast.replication.state.JobState;
 import io.holdfast.replication.state.JobTotals;
+import io.holdfast.replication.state.StateCommand;
 import io.holdfast.standard.ClientResource;
 import io.holdfast.standard.FormatException;
 import io.holdfast.standard.Identifier;
@@ -52,24 +52,24 @@ final class JobService {
     /** Scripts add a client, start its agent in the background and back it up, so a job waits for an agent this new. */
     private static final Duration AGENT_SETUP = Duration.ofMinutes(2);
 
-    private final Supplier<RecordView> lookup;
+    private final Supplier<StateQueries> lookup;
     private final ClusterLog log;
     private final JobRunner jobs;
-    private final JobJournal journal;
-    private final Protector protector;
-    private final Acknowledgements acks;
+    private final JobProgressTracker journal;
+    private final DrProtectionMarker marker;
+    private final WriteAckWaiter acks;
     private final PieceService pieces;
     private final InstantSource clock;
     private final RandomGenerator random;
 
     /** @param lookup the cluster's record; throws while this node has none */
     JobService(
-            Supplier<RecordView> lookup,
+            Supplier<StateQueries> lookup,
             ClusterLog log,
             JobRunner jobs,
-            JobJournal journal,
-            Protector protector,
-            Acknowledgements acks,
+            JobProgressTracker journal,
+            DrProtectionMarker marker,
+            WriteAckWaiter acks,
             PieceService pieces,
             InstantSource clock,
             RandomGenerator random) {
@@ -77,7 +77,7 @@ final class JobService {
         this.log = log;
         this.jobs = jobs;
         this.journal = journal;
-        this.protector = protector;
+        this.marker = marker;
         this.acks = acks;
         this.pieces = pieces;
         this.clock = clock;
@@ -105,7 +105,7 @@ final class JobService {
      * @param scheduled whether a FAILED job is left where the ack policy forbids it
      */
     JobView backup(Requests.Backup request, boolean scheduled) {
-        RecordView lookup = this.lookup.get();
+        StateQueries lookup = this.lookup.get();
         Client client = lookup.client(request.client());
         if (client.view().retired()) {
             throw new ApiException(
@@ -137,9 +137,10 @@ final class JobService {
         }
         JobPlanner.requirePossible(lookup, client, job);
         if (request.output() != null) {
-            TypedOutput.require(lookup, client, job, Identifier.parse(request.output()));
+            OutputIdentifierCheck.require(lookup, client, job, Identifier.parse(request.output()));
         }
-        Command.JobOpened opened = new Command.JobOpened(job, "backup", client.id(), level);
+        StateCommand.JobOpened opened =
+                new StateCommand.JobOpened(job, "backup", client.id(), level);
         try {
             requireGreenIsPossible(lookup, client);
         } catch (ApiException refused) {
@@ -151,7 +152,7 @@ final class JobService {
         }
         open(opened);
         boolean justAdded =
-                ScheduledBackups.addedMicros(client.id())
+                BackupFreshness.addedMicros(client.id())
                         > clock.instant().minus(AGENT_SETUP).toEpochMilli() * 1000;
         if (!scheduled && !justAdded && lookup.state().backedMicros(client.id()).isEmpty()) {
             jobs.failFast(id);
@@ -160,8 +161,8 @@ final class JobService {
     }
 
     /** Under ack policy protection no backup begins that cannot become green now. */
-    public void requireGreenIsPossible(RecordView lookup, Client client) {
-        PolicyResource.GreenAt green = Views.greenAt(lookup, client.id());
+    public void requireGreenIsPossible(StateQueries lookup, Client client) {
+        PolicyResource.GreenAt green = ApiViews.greenAt(lookup, client.id());
         if (green != PolicyResource.GreenAt.LOCAL) {
             acks.require(
                     "the backup of "
@@ -171,8 +172,8 @@ final class JobService {
         }
     }
 
-    private static Command.JobEnded failed(UUID job, ApiException refused) {
-        return new Command.JobEnded(
+    private static StateCommand.JobEnded failed(UUID job, ApiException refused) {
+        return new StateCommand.JobEnded(
                 job,
                 JobState.FAILED,
                 Optional.empty(),
@@ -182,8 +183,8 @@ final class JobService {
                 Optional.empty());
     }
 
-    private static void requireNotSuspended(RecordView lookup, Client client) {
-        RecordView.suspension(client.view(), lookup.state().epoch().site())
+    private static void requireNotSuspended(StateQueries lookup, Client client) {
+        StateQueries.suspension(client.view(), lookup.state().epoch().site())
                 .ifPresent(why -> {
                     throw new ApiException(
                             ApiException.Kind.REFUSED,
@@ -197,14 +198,14 @@ final class JobService {
                 });
     }
 
-    private void open(Command.JobOpened opened) {
+    private void open(StateCommand.JobOpened opened) {
         log.submit(opened, opened.job().id());
         jobs.follow(opened.job().id());
     }
 
     /** Opens a restore. */
     JobView restore(Requests.Restore request) {
-        RecordView lookup = this.lookup.get();
+        StateQueries lookup = this.lookup.get();
         Client target = lookup.client(request.targetClient());
         requireNotSuspended(lookup, target);
         CatalogRow row = pieces.row(lookup, request.piece());
@@ -245,8 +246,8 @@ final class JobService {
                 });
         JobPlanner.requireReadable(row.record(), target, grant);
         open(
-                new Command.JobOpened(
-                        ofOwner ? OwnersCopies.marked(lookup.state(), job, target.id()) : job,
+                new StateCommand.JobOpened(
+                        ofOwner ? OwnerCopyRestores.marked(lookup.state(), job, target.id()) : job,
                         "restore",
                         target.id(),
                         ""));
@@ -271,7 +272,7 @@ final class JobService {
 
     /** Newest first. */
     List<JobView> jobs(Requests.JobFilter filter) {
-        RecordView lookup = this.lookup.get();
+        StateQueries lookup = this.lookup.get();
         ClusterState state = lookup.state();
         List<JobRecord> jobs =
                 filter.client() != null
@@ -289,15 +290,15 @@ final class JobService {
                 .toList();
     }
 
-    private JobView view(RecordView lookup, JobRecord job, boolean withLog) {
-        boolean shown = protector.isShown(job);
+    private JobView view(StateQueries lookup, JobRecord job, boolean withLog) {
+        boolean shown = marker.isShown(job);
         boolean recorded = shown || log.acknowledged().isRecorded(job, log::appliedIndex);
-        return Views.job(
+        return ApiViews.job(
                 lookup,
                 job,
                 withLog ? journal.view(job.id()) : journal.brief(job.id()),
                 shown,
-                Views.safety(
+                ApiViews.safety(
                         lookup,
                         job,
                         shown,
@@ -309,11 +310,11 @@ final class JobService {
     }
 
     JobView job(UUID id) {
-        RecordView record = lookup.get();
+        StateQueries record = lookup.get();
         return view(record, record(record, id), true);
     }
 
-    static JobRecord record(RecordView lookup, UUID id) {
+    static JobRecord record(StateQueries lookup, UUID id) {
         return lookup.state()
                 .job(id)
                 .orElseThrow(() ->

@@ -1,7 +1,7 @@
 package io.holdfast.node.service;
 
 import io.holdfast.modeswitch.AckPolicy;
-import io.holdfast.modeswitch.Profile;
+import io.holdfast.modeswitch.FailoverProfile;
 import io.holdfast.node.api.AlertApi.AlertTrial;
 import io.holdfast.node.api.AlertApi.AlertTried;
 import io.holdfast.node.api.ApiException;
@@ -38,24 +38,24 @@ import io.holdfast.node.api.StorageView;
 import io.holdfast.node.api.SwitchoverView;
 import io.holdfast.node.api.VerificationView;
 import io.holdfast.node.config.NodeConfig;
-import io.holdfast.node.jobs.JobJournal;
+import io.holdfast.node.jobs.DrProtectionMarker;
+import io.holdfast.node.jobs.JobProgressTracker;
 import io.holdfast.node.jobs.JobRunner;
-import io.holdfast.node.jobs.Protector;
-import io.holdfast.node.rehearsal.Rehearsals;
-import io.holdfast.node.retention.Garbage;
+import io.holdfast.node.rehearsal.RehearsalRunner;
+import io.holdfast.node.retention.GcCoordinator;
 import io.holdfast.node.site.SiteController;
-import io.holdfast.node.site.SiteRoster;
-import io.holdfast.node.state.Acknowledgements;
+import io.holdfast.node.site.TopologyManager;
 import io.holdfast.node.state.ClusterLog;
-import io.holdfast.node.state.Peers;
-import io.holdfast.node.state.RecordView;
-import io.holdfast.node.state.RecordView.Client;
-import io.holdfast.node.stores.StorageMoves;
-import io.holdfast.node.view.SiteReturn;
-import io.holdfast.node.view.Views;
-import io.holdfast.replication.state.Command;
+import io.holdfast.node.state.PeerClients;
+import io.holdfast.node.state.StateQueries;
+import io.holdfast.node.state.StateQueries.Client;
+import io.holdfast.node.state.WriteAckWaiter;
+import io.holdfast.node.stores.StorageFailovers;
+import io.holdfast.node.view.ApiViews;
+import io.holdfast.node.view.ReturnedSiteViews;
+import io.holdfast.replication.state.DivergenceReport;
 import io.holdfast.replication.state.DivergentResource;
-import io.holdfast.replication.state.ReturnReport;
+import io.holdfast.replication.state.StateCommand;
 import io.holdfast.standard.Endpoint;
 import io.holdfast.standard.FormatException;
 import io.holdfast.standard.Mbr;
@@ -90,39 +90,39 @@ public final class NodeService implements CoreApi {
     private final String self;
     private final ClusterLog log;
     private final SiteController site;
-    private final JobJournal journal;
-    private final Status status;
-    private final Metrics metrics;
-    private final Rehearsals rehearsals;
-    private final StorageMoves storages;
-    private final Verifications verifications;
-    private final Garbage garbage;
-    private final SiteRoster roster;
+    private final JobProgressTracker journal;
+    private final StatusService status;
+    private final NodeMetrics metrics;
+    private final RehearsalRunner rehearsals;
+    private final StorageFailovers storages;
+    private final StoreVerifyService verifications;
+    private final GcCoordinator gc;
+    private final TopologyManager roster;
     private final AlertService alerts;
-    private final Certificates certificates;
+    private final CertificateManager certificates;
     private final ResourceService resources;
     private final PieceService pieces;
     private final JobService work;
     private final Function<Endpoint, NodeApi> nodes;
-    private final Serving serving;
-    private final MovesSentOn movesSentOn = new MovesSentOn();
+    private final LeaderRouter router;
+    private final ForwardedSwitchovers movesSentOn = new ForwardedSwitchovers();
 
     public NodeService(
             String self,
             ClusterLog log,
             SiteController site,
             JobRunner jobs,
-            JobJournal journal,
-            Protector protector,
-            Peers peers,
-            Status status,
-            Acknowledgements acks,
-            Metrics metrics,
-            Rehearsals rehearsals,
-            Garbage garbage,
-            SiteRoster roster,
+            JobProgressTracker journal,
+            DrProtectionMarker marker,
+            PeerClients peers,
+            StatusService status,
+            WriteAckWaiter acks,
+            NodeMetrics metrics,
+            RehearsalRunner rehearsals,
+            GcCoordinator gc,
+            TopologyManager roster,
             AlertService alerts,
-            Certificates certificates,
+            CertificateManager certificates,
             Function<Endpoint, NodeApi> nodes,
             InstantSource clock,
             RandomGenerator random) {
@@ -131,30 +131,30 @@ public final class NodeService implements CoreApi {
         this.site = site;
         this.journal = journal;
         this.status = status;
-        this.serving = new Serving(self, log, site, acks, nodes);
+        this.router = new LeaderRouter(self, log, site, acks, nodes);
         this.metrics = metrics;
         this.rehearsals = rehearsals;
-        this.storages = new StorageMoves(log, peers);
-        this.verifications = new Verifications(log, peers);
-        this.garbage = garbage;
+        this.storages = new StorageFailovers(log, peers);
+        this.verifications = new StoreVerifyService(log, peers);
+        this.gc = gc;
         this.roster = roster;
         this.alerts = alerts;
         this.certificates = certificates;
-        this.pieces = new PieceService(this::lookup, peers, protector, status);
-        this.resources = new ResourceService(log, garbage, pieces::need, clock);
+        this.pieces = new PieceService(this::lookup, peers, marker, status);
+        this.resources = new ResourceService(log, gc, pieces::need, clock);
         this.work =
                 new JobService(
-                        this::lookup, log, jobs, journal, protector, acks, pieces, clock, random);
+                        this::lookup, log, jobs, journal, marker, acks, pieces, clock, random);
         this.nodes = nodes;
     }
 
     /** Who serves a request: for the other parts of the API. */
-    public Serving serving() {
-        return serving;
+    public LeaderRouter serving() {
+        return router;
     }
 
     /** @throws ApiException UNAVAILABLE while this node has not received the cluster's record */
-    private RecordView lookup() {
+    private StateQueries lookup() {
         if (!log.state().isSeeded()) {
             throw new ApiException(
                     ApiException.Kind.UNAVAILABLE,
@@ -164,14 +164,14 @@ public final class NodeService implements CoreApi {
                     site.role(),
                     null);
         }
-        return RecordView.in(log.state());
+        return StateQueries.in(log.state());
     }
 
     // ---------------------------------------------------------------- status
 
     @Override
     public StatusView status() {
-        serving.wake();
+        router.wake();
         return status.status();
     }
 
@@ -194,20 +194,20 @@ public final class NodeService implements CoreApi {
 
     @Override
     public List<ResourceView> resources(@Nullable String type) {
-        return serving.read(leader -> leader.resources(type), () -> resources.resources(type));
+        return router.read(leader -> leader.resources(type), () -> resources.resources(type));
     }
 
     @Override
     public List<ClientView> clients() {
-        return serving.read(NodeApi::clients, resources::clients);
+        return router.read(NodeApi::clients, resources::clients);
     }
 
     @Override
     public Saved<ResourceView> putResource(ResourceView view) {
         if (view.type().equals(Resource.Type.INVITATION.word())) {
-            return serving.saveAnyway(l -> l.putResource(view), () -> resources.put(view));
+            return router.saveAnyway(l -> l.putResource(view), () -> resources.put(view));
         }
-        return serving.save(
+        return router.save(
                 "the write of " + view.type() + " " + view.name(),
                 leader -> leader.putResource(view),
                 () -> resources.put(view));
@@ -215,7 +215,7 @@ public final class NodeService implements CoreApi {
 
     @Override
     public Saved<UUID> deleteResource(UUID id) {
-        return serving.save(
+        return router.save(
                 "the deletion of resource " + id,
                 leader -> leader.deleteResource(id),
                 () -> resources.delete(id));
@@ -223,12 +223,12 @@ public final class NodeService implements CoreApi {
 
     @Override
     public ForecastView forecast(Requests.Changes changes) {
-        return serving.write(leader -> leader.forecast(changes), () -> resources.forecast(changes));
+        return router.write(leader -> leader.forecast(changes), () -> resources.forecast(changes));
     }
 
     @Override
     public Saved<List<ResourceView>> change(Requests.Changes changes) {
-        return serving.save(
+        return router.save(
                 "the changes of the record",
                 leader -> leader.change(changes),
                 () -> resources.change(changes));
@@ -238,34 +238,34 @@ public final class NodeService implements CoreApi {
 
     @Override
     public JobView startBackup(Requests.Backup request) {
-        return serving.write(
+        return router.write(
                 leader -> leader.startBackup(request), () -> work.backup(request, false));
     }
 
     /** Starts a backup that is due, and leaves a FAILED job where the ack policy forbids it. */
     public JobView startScheduled(Requests.Backup request) {
-        return serving.write(
+        return router.write(
                 leader -> leader.startBackup(request), () -> work.backup(request, true));
     }
 
     /** Under ack policy protection no backup begins that cannot become green now. */
-    public void requireGreenIsPossible(RecordView lookup, Client client) {
+    public void requireGreenIsPossible(StateQueries lookup, Client client) {
         work.requireGreenIsPossible(lookup, client);
     }
 
     @Override
     public JobView startRestore(Requests.Restore request) {
-        return serving.write(leader -> leader.startRestore(request), () -> work.restore(request));
+        return router.write(leader -> leader.startRestore(request), () -> work.restore(request));
     }
 
     @Override
     public List<JobView> jobs(Requests.JobFilter filter) {
-        return serving.read(leader -> leader.jobs(filter), () -> work.jobs(filter));
+        return router.read(leader -> leader.jobs(filter), () -> work.jobs(filter));
     }
 
     @Override
     public JobView job(UUID id) {
-        return withLogsElsewhere(serving.read(leader -> leader.job(id), () -> work.job(id)));
+        return withLogsElsewhere(router.read(leader -> leader.job(id), () -> work.job(id)));
     }
 
     /** Adds what other nodes heard of a job that this process did not follow to its end. */
@@ -278,7 +278,7 @@ public final class NodeService implements CoreApi {
         for (NodeAddress node : status.reachable()) {
             try {
                 lines =
-                        JobJournal.join(
+                        JobProgressTracker.join(
                                 lines,
                                 ScopedValue.where(Caller.CURRENT, new Caller("node", self, null))
                                         .call(() ->
@@ -301,36 +301,36 @@ public final class NodeService implements CoreApi {
 
     @Override
     public JobView cancelJob(UUID id) {
-        return serving.write(leader -> leader.cancelJob(id), () -> work.cancel(id));
+        return router.write(leader -> leader.cancelJob(id), () -> work.cancel(id));
     }
 
     // ---------------------------------------------------------------- pieces
 
     @Override
     public List<PieceView> pieces(Requests.PieceFilter filter) {
-        return serving.read(leader -> leader.pieces(filter), () -> pieces.pieces(filter));
+        return router.read(leader -> leader.pieces(filter), () -> pieces.pieces(filter));
     }
 
     @Override
     public PieceView piece(UUID id) {
-        return serving.read(leader -> leader.piece(id), () -> pieces.piece(id));
+        return router.read(leader -> leader.piece(id), () -> pieces.piece(id));
     }
 
     @Override
     public SealedPiece sealedPiece(UUID id) {
-        return serving.read(leader -> leader.sealedPiece(id), () -> pieces.sealedPiece(id));
+        return router.read(leader -> leader.sealedPiece(id), () -> pieces.sealedPiece(id));
     }
 
     @Override
     public List<EntryView> ls(Requests.Listing request) {
-        return serving.read(leader -> leader.ls(request), () -> pieces.ls(request));
+        return router.read(leader -> leader.ls(request), () -> pieces.ls(request));
     }
 
     // ---------------------------------------------------------------- sites
 
     @Override
     public PreflightView failoverPreflight() {
-        serving.wake();
+        router.wake();
         return site.preflight().alsoSeen(status.deadHere());
     }
 
@@ -341,18 +341,18 @@ public final class NodeService implements CoreApi {
 
     @Override
     public Saved<String> changeSite(SiteChange request) {
-        return serving.saveAnyway(
+        return router.saveAnyway(
                 leader -> leader.changeSite(request), () -> roster.change(request));
     }
 
     @Override
     public LossLedgerView lossLedger() {
-        return Views.lossLedger(log.state(), site.lastContactMicros());
+        return ApiViews.lossLedger(log.state(), site.lastContactMicros());
     }
 
     @Override
     public Saved<StatusView> autoFailover(Requests.AutoFailover request) {
-        return serving.write(
+        return router.write(
                 leader -> leader.autoFailover(request),
                 () -> {
                     if (status.status().autoFailover() == null) {
@@ -362,7 +362,7 @@ public final class NodeService implements CoreApi {
                                 "See: holdfast failover --help");
                     }
                     return told(
-                            new Command.SetAutoFailover(
+                            new StateCommand.SetAutoFailover(
                                     request.on(),
                                     requires(request.requires()),
                                     request.operator(),
@@ -370,9 +370,9 @@ public final class NodeService implements CoreApi {
                 });
     }
 
-    private static Optional<Profile.Requires> requires(@Nullable String word) {
+    private static Optional<FailoverProfile.Requires> requires(@Nullable String word) {
         try {
-            return Optional.ofNullable(word).map(Profile.Requires::ofWord);
+            return Optional.ofNullable(word).map(FailoverProfile.Requires::ofWord);
         } catch (FormatException e) {
             throw new ApiException(
                     ApiException.Kind.USAGE,
@@ -382,8 +382,8 @@ public final class NodeService implements CoreApi {
     }
 
     /** Writes what no policy binds, and shows the cluster as it is once that is acknowledged. */
-    private Saved<StatusView> told(Command command) {
-        return serving.saved(false, log.noting(() -> log.submit(command))).with(status.status());
+    private Saved<StatusView> told(StateCommand command) {
+        return router.saved(false, log.noting(() -> log.submit(command))).with(status.status());
     }
 
     @Override
@@ -394,14 +394,17 @@ public final class NodeService implements CoreApi {
         } catch (FormatException e) {
             throw new ApiException(ApiException.Kind.USAGE, String.valueOf(e.getMessage()), "");
         }
-        return serving.write(
+        return router.write(
                 leader -> leader.ackPolicy(request),
-                () -> told(new Command.SetAckPolicy(policy, request.operator(), request.reason())));
+                () ->
+                        told(
+                                new StateCommand.SetAckPolicy(
+                                        policy, request.operator(), request.reason())));
     }
 
     @Override
     public SwitchoverView switchover(Requests.Switchover request) {
-        return serving.write(
+        return router.write(
                 leader ->
                         movesSentOn.sendOn(
                                 request.operation(), leader, () -> leader.switchover(request)),
@@ -421,7 +424,7 @@ public final class NodeService implements CoreApi {
             return;
         }
         if (!log.isFirst(
-                new Command.AuditNote(
+                new StateCommand.AuditNote(
                         request.operator(), "asked for a switchover", operation.toString()),
                 operation)) {
             throw new ApiException(
@@ -433,7 +436,7 @@ public final class NodeService implements CoreApi {
 
     @Override
     public MoveView move(UUID operation) {
-        return (Serving.isSentOn() ? Optional.<MoveView>empty() : movesSentOn.look(operation))
+        return (LeaderRouter.isSentOn() ? Optional.<MoveView>empty() : movesSentOn.look(operation))
                 .or(() -> site.move(operation))
                 .orElseThrow(() ->
                         new ApiException(
@@ -447,7 +450,7 @@ public final class NodeService implements CoreApi {
 
     @Override
     public ReconcileView reconcileReport() {
-        return serving.read(NodeApi::reconcileReport, status::reconcile);
+        return router.read(NodeApi::reconcileReport, status::reconcile);
     }
 
     /** Here, where this node can hold the sandbox; else at the node of the passive site that can. */
@@ -484,22 +487,22 @@ public final class NodeService implements CoreApi {
 
     @Override
     public Saved<ReconcileView.Setting> reconcileApply(Requests.Reapply request) {
-        return serving.save(
+        return router.save(
                 "the change of item " + request.item(),
                 leader -> leader.reconcileApply(request),
                 () -> {
-                    DivergentResource item = SiteReturn.item(log.state(), request.item());
-                    Optional<Command> write =
-                            SiteReturn.write(log.state(), item, request.oursVersion());
+                    DivergentResource item = ReturnedSiteViews.item(log.state(), request.item());
+                    Optional<StateCommand> write =
+                            ReturnedSiteViews.write(log.state(), item, request.oursVersion());
                     if (write.isPresent()) {
                         log.submit(write.get());
                         log.submit(
-                                new Command.AuditNote(
+                                new StateCommand.AuditNote(
                                         operator(request.operator()),
                                         "made a change of the returned site here too",
                                         item.id().toString()));
                     }
-                    return SiteReturn.setting(item, log.state());
+                    return ReturnedSiteViews.setting(item, log.state());
                 });
     }
 
@@ -509,17 +512,17 @@ public final class NodeService implements CoreApi {
 
     @Override
     public Saved<ReconcileView> reconcileSign(Requests.Sign request) {
-        return serving.saveAnyway(
+        return router.saveAnyway(
                 leader -> leader.reconcileSign(request),
                 () -> {
                     if (!Boolean.TRUE.equals(request.dropRevocations())) {
                         status.reconcile().requireRevocationsApplied();
                     }
                     log.state().reports().stream()
-                            .filter(ReturnReport::isOpen)
+                            .filter(DivergenceReport::isOpen)
                             .forEach(r ->
                                     log.submit(
-                                            new Command.ReportSigned(
+                                            new StateCommand.ReportSigned(
                                                     r.lineage(),
                                                     operator(request.operator()),
                                                     Optional.ofNullable(request.reason())
@@ -530,25 +533,25 @@ public final class NodeService implements CoreApi {
 
     @Override
     public List<StorageView> storages() {
-        return serving.write(NodeApi::storages, storages::list);
+        return router.write(NodeApi::storages, storages::list);
     }
 
     @Override
     public Saved<StorageView> storageFailover(Requests.StorageMove request) {
-        return serving.saveAnyway(
+        return router.saveAnyway(
                 leader -> leader.storageFailover(request), () -> storages.failover(request));
     }
 
     @Override
     public Saved<StorageView> storageFailback(Requests.StorageMove request) {
-        return serving.saveAnyway(
+        return router.saveAnyway(
                 leader -> leader.storageFailback(request), () -> storages.failback(request));
     }
 
     @Override
     public VerificationView verify(Requests.Verify request) {
         UUID piece = request.piece();
-        return serving.write(
+        return router.write(
                 leader -> leader.verify(request),
                 () ->
                         piece == null
@@ -560,76 +563,73 @@ public final class NodeService implements CoreApi {
 
     @Override
     public RetentionView retention() {
-        return serving.write(NodeApi::retention, garbage::retention);
+        return router.write(NodeApi::retention, gc::retention);
     }
 
     @Override
     public Saved<List<ExpiryView>> expire(Requests.Expire request) {
-        return serving.save(
+        return router.save(
                 "the expiry",
                 leader -> leader.expire(request),
-                () -> garbage.lifetimes().expire(request));
+                () -> gc.lifetimes().expire(request));
     }
 
     @Override
     public List<EndingView> endings() {
-        return serving.read(NodeApi::endings, () -> garbage.lifetimes().endings());
+        return router.read(NodeApi::endings, () -> gc.lifetimes().endings());
     }
 
     @Override
     public Saved<List<EndingView>> takeBack(Requests.TakeBack request) {
-        return serving.save(
+        return router.save(
                 "the second thought",
                 leader -> leader.takeBack(request),
-                () -> garbage.lifetimes().takeBack(request));
+                () -> gc.lifetimes().takeBack(request));
     }
 
     @Override
     public List<HoldView> holds() {
-        return serving.read(NodeApi::holds, () -> garbage.lifetimes().holds());
+        return router.read(NodeApi::holds, () -> gc.lifetimes().holds());
     }
 
     @Override
     public Saved<HoldView> hold(Requests.Hold request) {
         UUID id = work.id(request.operation());
-        return serving.save(
-                "the hold",
-                leader -> leader.hold(request),
-                () -> garbage.lifetimes().hold(request, id));
+        return router.save(
+                "the hold", leader -> leader.hold(request), () -> gc.lifetimes().hold(request, id));
     }
 
     @Override
     public Saved<HoldView> release(Requests.Release request) {
-        return serving.save(
+        return router.save(
                 "the release",
                 leader -> leader.release(request),
-                () -> garbage.lifetimes().release(request));
+                () -> gc.lifetimes().release(request));
     }
 
     @Override
     public GcView gc() {
-        return serving.write(NodeApi::gc, garbage::view);
+        return router.write(NodeApi::gc, gc::view);
     }
 
     @Override
     public GcView collect() {
-        return serving.write(NodeApi::collect, garbage::collect);
+        return router.write(NodeApi::collect, gc::collect);
     }
 
     @Override
     public GcView confirmClock() {
-        return serving.write(NodeApi::confirmClock, garbage::confirmClock);
+        return router.write(NodeApi::confirmClock, gc::confirmClock);
     }
 
     @Override
     public GcPlanView gcPlan() {
-        return serving.write(NodeApi::gcPlan, garbage::plan);
+        return router.write(NodeApi::gcPlan, gc::plan);
     }
 
     @Override
     public Saved<GcView> abandonSite(Requests.Abandon request) {
-        return serving.saveAnyway(
-                leader -> leader.abandonSite(request), () -> garbage.abandon(request));
+        return router.saveAnyway(leader -> leader.abandonSite(request), () -> gc.abandon(request));
     }
 
     // ---------------------------------------------------------------- certificates
@@ -637,14 +637,14 @@ public final class NodeService implements CoreApi {
     @Override
     public List<CertificateView> certificates() {
         List<CertificateView> all = new ArrayList<>(certificates.known());
-        if (Serving.isSentOn()) {
+        if (LeaderRouter.isSentOn()) {
             return all;
         }
         List<NodeAddress> reachable = status.reachable();
         for (NodeAddress node : lookup().mbr().others(self)) {
             try {
                 if (!reachable.contains(node)) {
-                    all.add(Certificates.unanswered(node));
+                    all.add(CertificateManager.unanswered(node));
                     continue;
                 }
                 api(node).certificates().stream()
@@ -654,7 +654,7 @@ public final class NodeService implements CoreApi {
                                         || c.identity().startsWith(PeerIdentity.AGENT + "/"))
                         .forEach(all::add);
             } catch (ApiException e) {
-                all.add(Certificates.unanswered(node));
+                all.add(CertificateManager.unanswered(node));
             }
         }
         return all;
@@ -666,14 +666,14 @@ public final class NodeService implements CoreApi {
 
     @Override
     public String certifyAgent(AgentToCertify agent) {
-        return serving.write(
+        return router.write(
                 leader -> leader.certifyAgent(agent), () -> certificates.certify(agent));
     }
 
     @Override
     public List<String> renewCertificates(Renewals renewals) {
         List<String> renewed = new ArrayList<>(certificates.renew(renewals));
-        if (!Serving.isSentOn()) {
+        if (!LeaderRouter.isSentOn()) {
             for (NodeAddress node : lookup().mbr().others(self)) {
                 try {
                     renewed.addAll(api(node).renewCertificates(renewals));
@@ -690,7 +690,7 @@ public final class NodeService implements CoreApi {
 
     @Override
     public Saved<ResourceView> revoke(Revoke request) {
-        return serving.saveAnyway(
+        return router.saveAnyway(
                 leader -> leader.revoke(request), () -> certificates.revoke(request, work.newId()));
     }
 

@@ -13,21 +13,21 @@ import io.holdfast.node.api.Saved;
 import io.holdfast.node.client.ApiJson;
 import io.holdfast.node.client.SignedRequest;
 import io.holdfast.node.history.HistoryService;
-import io.holdfast.node.history.OwnerFeed;
-import io.holdfast.node.init.Seal;
+import io.holdfast.node.history.PortalJobFeed;
+import io.holdfast.node.init.SealingKey;
 import io.holdfast.node.jobs.JobPlanner;
 import io.holdfast.node.jobs.JobRunner;
-import io.holdfast.node.jobs.OwnersCopies;
-import io.holdfast.node.state.ClusterRecord;
-import io.holdfast.node.state.OwnerNotes;
-import io.holdfast.node.state.Owners;
-import io.holdfast.node.state.RecordView;
-import io.holdfast.node.view.ScheduledBackups;
-import io.holdfast.node.view.Views;
+import io.holdfast.node.jobs.OwnerCopyRestores;
+import io.holdfast.node.state.ClientOwnership;
+import io.holdfast.node.state.ClusterStateStore;
+import io.holdfast.node.state.OwnerPortalData;
+import io.holdfast.node.state.StateQueries;
+import io.holdfast.node.view.ApiViews;
+import io.holdfast.node.view.BackupFreshness;
 import io.holdfast.replication.state.ClusterState;
-import io.holdfast.replication.state.Command;
 import io.holdfast.replication.state.JobRecord;
 import io.holdfast.replication.state.JobState;
+import io.holdfast.replication.state.StateCommand;
 import io.holdfast.replication.state.VersionedResource;
 import io.holdfast.standard.ClientResource;
 import io.holdfast.standard.OwnerResource;
@@ -47,51 +47,51 @@ import java.util.stream.Stream;
 
 /** Tells how clients stand with their owners, from this node's record, and keeps what owners say and choose. Thread-safe. */
 public final class OwnerService implements OwnerApi {
-    private final Serving serving;
-    private final ClusterRecord log;
+    private final LeaderRouter router;
+    private final ClusterStateStore log;
     private final PieceApi pieces;
-    private final Verdicts verdicts;
-    private final OwnerDesk desk;
-    private final Seal seal;
+    private final RestoreTestVerdicts verdicts;
+    private final OwnerInputService desk;
+    private final SealingKey seal;
     private final InstantSource clock;
 
     /** @param seal that all nodes have */
     public OwnerService(
-            Serving serving,
-            ClusterRecord log,
+            LeaderRouter router,
+            ClusterStateStore log,
             PieceApi pieces,
             TlsMaterial tls,
-            Seal seal,
+            SealingKey seal,
             InstantSource clock) {
-        this.desk = new OwnerDesk(log, seal, clock);
+        this.desk = new OwnerInputService(log, seal, clock);
         this.seal = seal;
-        this.serving = serving;
+        this.router = router;
         this.log = log;
         this.pieces = pieces;
-        this.verdicts = new Verdicts(tls);
+        this.verdicts = new RestoreTestVerdicts(tls);
         this.clock = clock;
     }
 
     @Override
     public List<Owned> systems() {
         ClusterState state = log.state();
-        RecordView record = Owners.seen(state);
+        StateQueries record = ClientOwnership.seen(state);
         var _ = record.mbr(); // refuses while this node has no record
         List<UUID> visible =
                 record.clients().stream()
-                        .map(RecordView.Client::id)
+                        .map(StateQueries.Client::id)
                         .filter(id -> HistoryService.isVisible(state, id))
                         .toList();
         Map<UUID, ClientView> plans =
                 Maps.uniqueIndex(
-                        ScheduledBackups.clients(record.only(visible), clock.instant()),
+                        BackupFreshness.clients(record.only(visible), clock.instant()),
                         ClientView::id);
         // A job is listed where its data is from, and only for who sees both ends.
         Map<UUID, List<JobRecord>> jobs =
                 visible.stream()
                         .flatMap(id -> state.jobsOf(id).stream())
                         .filter(job -> !JobPlanner.isDryRun(job.job()))
-                        .collect(Collectors.groupingBy(Owners::sourceOf));
+                        .collect(Collectors.groupingBy(ClientOwnership::sourceOf));
         return record.only(visible).clients().stream()
                 .sorted(Comparator.comparing(client -> client.view().name()))
                 .map(client ->
@@ -113,12 +113,12 @@ public final class OwnerService implements OwnerApi {
     }
 
     private Owned owned(
-            ClusterState state, RecordView.Client client, List<JobRecord> jobs, ClientView plan) {
+            ClusterState state, StateQueries.Client client, List<JobRecord> jobs, ClientView plan) {
         ClientResource view = client.view();
         Resource resource = state.resource(client.id()).orElseThrow().resource();
-        Optional<OwnerResource> owner = Owners.of(state, resource);
+        Optional<OwnerResource> owner = ClientOwnership.of(state, resource);
         Optional<Verdict> verdict =
-                Verdicts.of(state, client.id()).reversed().stream()
+                RestoreTestVerdicts.of(state, client.id()).reversed().stream()
                         .findFirst()
                         .map(verdicts::brief);
         Optional<Judgement> said = verdict.filter(v -> v.flaw() == null).map(Verdict::judgement);
@@ -126,7 +126,7 @@ public final class OwnerService implements OwnerApi {
         Optional<Moment> until =
                 said.filter(Judgement::satisfied)
                         .filter(j -> j.test().source().equals(view.sourcePath()))
-                        .map(j -> Verdicts.until(j.test().began().micros(), view));
+                        .map(j -> RestoreTestVerdicts.until(j.test().began().micros(), view));
         long judged = said.map(j -> j.test().began().micros()).orElse(0L);
         return new Owned(
                 client.id(),
@@ -134,13 +134,13 @@ public final class OwnerService implements OwnerApi {
                 view.sources(),
                 view.retired(),
                 view.owner(),
-                owner.map(o -> Owners.people(state, o)).orElse(List.of()),
+                owner.map(o -> ClientOwnership.people(state, o)).orElse(List.of()),
                 owner.flatMap(OwnerResource::testFolder).orElse(null),
                 owner.flatMap(OwnerResource::testProgram).orElse(null),
-                OwnersCopies.lends(state, resource),
-                OwnerFeed.opaque(seal, client.id()),
-                OwnerNotes.handover(state, resource).orElse(null),
-                OwnerNotes.messages(state, client.id()).reversed().stream()
+                OwnerCopyRestores.lends(state, resource),
+                PortalJobFeed.opaque(seal, client.id()),
+                OwnerPortalData.handover(state, resource).orElse(null),
+                OwnerPortalData.messages(state, client.id()).reversed().stream()
                         .findFirst()
                         .orElse(null),
                 plan.nextBackup(),
@@ -153,7 +153,7 @@ public final class OwnerService implements OwnerApi {
                                 said.filter(j -> !j.satisfied()).isPresent()
                                         ? Certification.NOT_CERTIFIED
                                         : Certification.UNKNOWN),
-                (int) Verdicts.life(view).toDays(),
+                (int) RestoreTestVerdicts.life(view).toDays(),
                 verdict.orElse(null),
                 until.orElse(null),
                 jobs.stream()
@@ -164,7 +164,7 @@ public final class OwnerService implements OwnerApi {
                         .filter(job -> job.state() != JobState.COMPLETE)
                         .map(JobRecord::id)
                         .orElse(null),
-                newest(jobs, OwnersCopies::isTest)
+                newest(jobs, OwnerCopyRestores::isTest)
                         .filter(job -> job.openedMicros() > judged)
                         .map(JobRecord::id)
                         .orElse(null));
@@ -185,15 +185,17 @@ public final class OwnerService implements OwnerApi {
     @Override
     public List<Verdict> verdicts(String client) {
         ClusterState state = log.state();
-        return Verdicts.of(state, RecordView.in(state).client(client).id()).reversed().stream()
+        return RestoreTestVerdicts.of(state, StateQueries.in(state).client(client).id())
+                .reversed()
+                .stream()
                 .map(verdicts::read)
                 .toList();
     }
 
     @Override
     public RestoreTest restoreTest(UUID id) {
-        JobRecord job = JobService.record(RecordView.in(log.state()), id);
-        if (!OwnersCopies.isTest(job) || !hasResult(job)) {
+        JobRecord job = JobService.record(StateQueries.in(log.state()), id);
+        if (!OwnerCopyRestores.isTest(job) || !hasResult(job)) {
             throw refused(
                     "job " + id + " is no restore test that has run to its end",
                     "Start a test in the portal, and wait for it");
@@ -210,7 +212,7 @@ public final class OwnerService implements OwnerApi {
                         && Stream.of(JobRecord.PARTIAL, JobRecord.LEFT_OUT)
                                 .noneMatch(piece.optional()::containsKey),
                 piece.optional().getOrDefault("root", ""),
-                OwnersCopies.target(job),
+                OwnerCopyRestores.target(job),
                 Moment.of(job.openedMicros()),
                 job.workMillis(),
                 job.totals().files(),
@@ -219,27 +221,27 @@ public final class OwnerService implements OwnerApi {
                 JobRunner.stateOf(job.state()),
                 job.client().equals(piece.client())
                         ? null
-                        : Views.clientName(log.state(), job.client()),
-                OwnersCopies.program(job).orElse(null),
+                        : ApiViews.clientName(log.state(), job.client()),
+                OwnerCopyRestores.program(job).orElse(null),
                 job.state().isComplete());
     }
 
     @Override
     public Saved<Verdict> judge(Judgement judgement) {
-        return serving.save("a verdict", leader -> leader.judge(judgement), () -> keep(judgement));
+        return router.save("a verdict", leader -> leader.judge(judgement), () -> keep(judgement));
     }
 
     private synchronized Verdict keep(Judgement judgement) {
         Caller caller = Caller.current().orElseThrow();
         RestoreTest test = judgement.test();
         if (!(caller.signed() instanceof SignedRequest signed)
-                || !Owners.owns(log.state(), caller, test.client())) {
+                || !ClientOwnership.owns(log.state(), caller, test.client())) {
             throw ApiException.forbidden(
                     "Refused: a verdict is signed by an owner of its client",
                     "Ask that person to use the portal");
         }
         // What is kept must say this, and nothing beside it, to whoever reads it later.
-        if (!signed.path().equals(Verdicts.PATH)
+        if (!signed.path().equals(RestoreTestVerdicts.PATH)
                 || !new String(signed.body(), StandardCharsets.UTF_8)
                         .equals(ApiJson.print(judgement))
                 || judgement.comment().length() > Judgement.MOST_CHARS
@@ -271,29 +273,30 @@ public final class OwnerService implements OwnerApi {
                                     "this test has its verdict already",
                                     "To say something else, test again"));
         }
-        Resource verdict = Verdicts.resource(judgement, signed);
-        log.submit(new Command.PutResource(verdict, Command.ANY_VERSION));
-        Verdicts.surplus(log.state())
+        Resource verdict = RestoreTestVerdicts.resource(judgement, signed);
+        log.submit(new StateCommand.PutResource(verdict, StateCommand.ANY_VERSION));
+        RestoreTestVerdicts.surplus(log.state())
                 .forEach(old ->
-                        log.submit(new Command.DeleteResource(old.id(), Command.ANY_VERSION)));
+                        log.submit(
+                                new StateCommand.DeleteResource(
+                                        old.id(), StateCommand.ANY_VERSION)));
         return verdicts.read(verdict);
     }
 
     @Override
     public List<Message> messages(String client) {
         ClusterState state = log.state();
-        return OwnerNotes.messages(state, RecordView.in(state).client(client).id());
+        return OwnerPortalData.messages(state, StateQueries.in(state).client(client).id());
     }
 
     @Override
     public Saved<Message> writeMessage(Writing writing) {
-        return serving.saveAnyway(
-                leader -> leader.writeMessage(writing), () -> desk.write(writing));
+        return router.saveAnyway(leader -> leader.writeMessage(writing), () -> desk.write(writing));
     }
 
     @Override
     public Saved<List<UUID>> acknowledge(Acknowledgement answer) {
-        return serving.saveAnyway(
+        return router.saveAnyway(
                 leader -> leader.acknowledge(answer), () -> desk.acknowledge(answer));
     }
 
@@ -304,7 +307,7 @@ public final class OwnerService implements OwnerApi {
 
     @Override
     public Saved<Chosen> changeSettings(Settings settings) {
-        return serving.saveAnyway(
+        return router.saveAnyway(
                 leader -> leader.changeSettings(settings), () -> desk.choose(settings));
     }
 

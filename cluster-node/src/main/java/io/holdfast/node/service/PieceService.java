@@ -3,7 +3,7 @@ package io.holdfast.node.service;
 import com.google.protobuf.ByteString;
 import io.grpc.Context;
 import io.grpc.StatusRuntimeException;
-import io.holdfast.agent.orders.Permits;
+import io.holdfast.agent.orders.OwnerPermits;
 import io.holdfast.agent.proto.v1.Grant;
 import io.holdfast.agent.proto.v1.LendOrder;
 import io.holdfast.agent.proto.v1.ListOrder;
@@ -17,15 +17,15 @@ import io.holdfast.node.api.EntryView;
 import io.holdfast.node.api.PieceView;
 import io.holdfast.node.api.Requests;
 import io.holdfast.node.api.SealedPiece;
-import io.holdfast.node.jobs.AgentWords;
+import io.holdfast.node.jobs.AgentReportLimits;
+import io.holdfast.node.jobs.DeviceSettingsJobs;
+import io.holdfast.node.jobs.DrProtectionMarker;
 import io.holdfast.node.jobs.JobPlanner;
-import io.holdfast.node.jobs.Protector;
-import io.holdfast.node.jobs.SettingsJobs;
-import io.holdfast.node.state.AllCatalogs;
-import io.holdfast.node.state.Peers;
-import io.holdfast.node.state.RecordView;
-import io.holdfast.node.state.RecordView.Client;
-import io.holdfast.node.view.Views;
+import io.holdfast.node.state.MergedCatalogReader;
+import io.holdfast.node.state.PeerClients;
+import io.holdfast.node.state.StateQueries;
+import io.holdfast.node.state.StateQueries.Client;
+import io.holdfast.node.view.ApiViews;
 import io.holdfast.replication.state.ClusterState;
 import io.holdfast.standard.CatalogResource;
 import io.holdfast.standard.Endpoint;
@@ -34,7 +34,7 @@ import io.holdfast.standard.Resource;
 import io.holdfast.standard.Site;
 import io.holdfast.standard.TagRule;
 import io.holdfast.transport.wire.RemoteException;
-import io.holdfast.transport.wire.Wire;
+import io.holdfast.transport.wire.WireCodec;
 import java.time.Duration;
 import java.util.Base64;
 import java.util.List;
@@ -52,16 +52,20 @@ final class PieceService {
     /** A grant stands in the record; an honest one takes a quarter of this. */
     private static final int MOST_GRANT_BYTES = 8 << 10;
 
-    private final Supplier<RecordView> record;
-    private final Peers peers;
-    private final Protector protector;
-    private final Status status;
+    private final Supplier<StateQueries> record;
+    private final PeerClients peers;
+    private final DrProtectionMarker marker;
+    private final StatusService status;
 
     /** @param record the cluster's record; throws while this node has none */
-    PieceService(Supplier<RecordView> record, Peers peers, Protector protector, Status status) {
+    PieceService(
+            Supplier<StateQueries> record,
+            PeerClients peers,
+            DrProtectionMarker marker,
+            StatusService status) {
         this.record = record;
         this.peers = peers;
-        this.protector = protector;
+        this.marker = marker;
         this.status = status;
     }
 
@@ -70,22 +74,23 @@ final class PieceService {
         if (filter.partial()) {
             return list(filter).pieces();
         }
-        RecordView lookup = record.get();
+        StateQueries lookup = record.get();
         return views(lookup, catalogs(lookup).whole(wanted(lookup, filter), limit(filter)));
     }
 
     /** The same with what is known of silent catalogs, and their names. */
     CatalogApi.PieceList list(Requests.PieceFilter filter) {
-        RecordView lookup = record.get();
-        AllCatalogs.Rows known = catalogs(lookup).known(wanted(lookup, filter), limit(filter));
+        StateQueries lookup = record.get();
+        MergedCatalogReader.Rows known =
+                catalogs(lookup).known(wanted(lookup, filter), limit(filter));
         return new CatalogApi.PieceList(views(lookup, known.rows()), known.silent());
     }
 
-    private AllCatalogs catalogs(RecordView lookup) {
-        return new AllCatalogs(peers, lookup, status.siteToRead(lookup));
+    private MergedCatalogReader catalogs(StateQueries lookup) {
+        return new MergedCatalogReader(peers, lookup, status.siteToRead(lookup));
     }
 
-    private static CatalogFilter wanted(RecordView lookup, Requests.PieceFilter filter) {
+    private static CatalogFilter wanted(StateQueries lookup, Requests.PieceFilter filter) {
         String client = filter.client();
         CatalogFilter whose =
                 client == null
@@ -101,7 +106,7 @@ final class PieceService {
         return Math.clamp(filter.limit(), 1, Requests.PieceFilter.MOST);
     }
 
-    private List<PieceView> views(RecordView lookup, List<CatalogRow> rows) {
+    private List<PieceView> views(StateQueries lookup, List<CatalogRow> rows) {
         return rows.stream().map(row -> view(lookup, row)).toList();
     }
 
@@ -113,32 +118,32 @@ final class PieceService {
                         .anyMatch(p -> !p.state().equals("EXPIRED"));
     }
 
-    private PieceView view(RecordView lookup, CatalogRow row) {
+    private PieceView view(StateQueries lookup, CatalogRow row) {
         ClusterState state = lookup.state();
         Optional<UUID> job =
-                Optional.ofNullable(row.record().optional().get("job")).flatMap(RecordView::uuid);
-        return Views.piece(
+                Optional.ofNullable(row.record().optional().get("job")).flatMap(StateQueries::uuid);
+        return ApiViews.piece(
                 lookup,
                 row,
                 job.flatMap(state::job).orElse(null),
-                job.filter(id -> protector.isShown(state, id)).isPresent());
+                job.filter(id -> marker.isShown(state, id)).isPresent());
     }
 
     PieceView piece(UUID id) {
-        RecordView lookup = record.get();
+        StateQueries lookup = record.get();
         return view(lookup, row(lookup, id));
     }
 
     /** Its header as the storage has it, and all of a device's piece, for whoever can open it. */
     SealedPiece sealedPiece(UUID id) {
-        RecordView lookup = record.get();
+        StateQueries lookup = record.get();
         CatalogRow row = row(lookup, id);
         Identifier input = JobPlanner.readOf(Identifier.parse(row.record().location()), id);
         Endpoint storage = lookup.physicalToRead(input, id).endpoint();
         Base64.Encoder base64 = Base64.getEncoder();
         try {
             if (row.record().optional().containsKey(TagRule.FIELD)) {
-                SettingsPiece all = SettingsJobs.fetch(peers, lookup, row);
+                SettingsPiece all = DeviceSettingsJobs.fetch(peers, lookup, row);
                 return new SealedPiece(
                         id,
                         base64.encodeToString(all.getHeader().toByteArray()),
@@ -165,7 +170,7 @@ final class PieceService {
      *
      * @return the grant, in base64url
      */
-    String lend(RecordView lookup, CatalogRow row, Client reader) {
+    String lend(StateQueries lookup, CatalogRow row, Client reader) {
         ClusterState state = lookup.state();
         Client own = lookup.client(row.record().client().toString());
         LendOrder order =
@@ -177,9 +182,9 @@ final class PieceService {
                                                 .decode(sealedPiece(row.piece()).header())))
                         .setPermit(
                                 state.resource(Resource.Type.OWNER, own.view().owner())
-                                        .map(owner -> Permits.of(owner.resource()))
+                                        .map(owner -> OwnerPermits.of(owner.resource()))
                                         .orElse(Permit.getDefaultInstance()))
-                        .setReader(Wire.bytes(reader.id()))
+                        .setReader(WireCodec.bytes(reader.id()))
                         .build();
         Optional<Endpoint> local =
                 Optional.of(own.view().address()).filter(_ -> state.epoch().site() != Site.DR);
@@ -193,7 +198,7 @@ final class PieceService {
                             .encodeToString(grant.toByteArray());
                 }
             } catch (StatusRuntimeException e) {
-                if (AgentWords.refusal(e) instanceof RemoteException.Refused refused) {
+                if (AgentReportLimits.refusal(e) instanceof RemoteException.Refused refused) {
                     throw unavailable(
                             own.view().name()
                                     + " does not let "
@@ -213,12 +218,12 @@ final class PieceService {
 
     /** What is in it, as an agent reads it: servers have no keys to names. */
     List<EntryView> ls(Requests.Listing request) {
-        RecordView lookup = record.get();
+        StateQueries lookup = record.get();
         CatalogRow row = row(lookup, request.piece());
         Client via =
                 lookup.client(
                         request.via() == null ? row.record().client().toString() : request.via());
-        RecordView.suspension(via.view(), lookup.state().epoch().site())
+        StateQueries.suspension(via.view(), lookup.state().epoch().site())
                 .ifPresent(why -> {
                     throw new ApiException(
                             ApiException.Kind.REFUSED,
@@ -243,7 +248,7 @@ final class PieceService {
                                                 JobPlanner.keyOf(lookup, row.record()).domain(),
                                                 List.of(row.header())),
                                         dialled.endpoint()))
-                        .setPieceHeader(Wire.bytes(row.header()))
+                        .setPieceHeader(WireCodec.bytes(row.header()))
                         .setPath(request.path())
                         .setRecursive(request.recursive());
         if (request.grant() != null) {
@@ -252,7 +257,7 @@ final class PieceService {
         Context.CancellableContext call = Context.current().withCancellation();
         Context before = call.attach();
         try {
-            return Listed.of(
+            return BoundedFileListing.of(
                     peers.agent(agent, via.id(), LIST_DEADLINE).list(order.build()),
                     request.path(),
                     request.recursive());
@@ -262,7 +267,7 @@ final class PieceService {
                             + agent
                             + " did not list it"
                             + JobPlanner.keptOnly(lookup, row.piece()),
-                    AgentWords.refusal(e));
+                    AgentReportLimits.refusal(e));
         } finally {
             call.detach(before);
             call.cancel(null); // else the agent sends on, into our memory
@@ -270,7 +275,7 @@ final class PieceService {
     }
 
     /** Its row in the catalog. */
-    CatalogRow row(RecordView lookup, UUID piece) {
+    CatalogRow row(StateQueries lookup, UUID piece) {
         try {
             return peers.catalogRow(lookup, piece);
         } catch (RemoteException e) {

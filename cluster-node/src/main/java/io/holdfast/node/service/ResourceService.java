@@ -1,26 +1,26 @@
 package io.holdfast.node.service;
 
 import io.holdfast.agent.files.FileScanner;
-import io.holdfast.agent.orders.DomainMoves;
-import io.holdfast.agent.packages.Attested;
+import io.holdfast.agent.orders.DomainMoveOrders;
+import io.holdfast.agent.packages.AttestedStatement;
 import io.holdfast.node.api.ApiException;
 import io.holdfast.node.api.ClientView;
 import io.holdfast.node.api.ForecastView;
 import io.holdfast.node.api.Requests;
 import io.holdfast.node.api.ResourceView;
-import io.holdfast.node.init.ClientDomain;
+import io.holdfast.node.init.DomainMoveFields;
 import io.holdfast.node.init.Invitation;
-import io.holdfast.node.init.SignOn;
-import io.holdfast.node.resourcefile.Kind;
-import io.holdfast.node.retention.Garbage;
+import io.holdfast.node.init.SsoConfig;
+import io.holdfast.node.resourcefile.ResourceKind;
+import io.holdfast.node.retention.GcCoordinator;
 import io.holdfast.node.state.ClusterLog;
-import io.holdfast.node.state.Pools;
-import io.holdfast.node.state.RecordView;
-import io.holdfast.node.view.ScheduledBackups;
+import io.holdfast.node.state.PoolQueries;
+import io.holdfast.node.state.StateQueries;
+import io.holdfast.node.view.BackupFreshness;
 import io.holdfast.replication.state.ClusterState;
-import io.holdfast.replication.state.Command;
+import io.holdfast.replication.state.CommandReply;
 import io.holdfast.replication.state.DerivedValues;
-import io.holdfast.replication.state.Reply;
+import io.holdfast.replication.state.StateCommand;
 import io.holdfast.replication.state.VersionedResource;
 import io.holdfast.standard.CatalogResource;
 import io.holdfast.standard.ClientResource;
@@ -52,15 +52,15 @@ final class ResourceService {
     private static final Duration AHEAD = Duration.ofDays(7);
 
     private final ClusterLog log;
-    private final Garbage garbage;
+    private final GcCoordinator gc;
     private final Predicate<Resource> hasPieces;
     private final InstantSource clock;
 
     /** @param hasPieces whether the catalogs have a piece of a client or catalog that has not expired */
     ResourceService(
-            ClusterLog log, Garbage garbage, Predicate<Resource> hasPieces, InstantSource clock) {
+            ClusterLog log, GcCoordinator gc, Predicate<Resource> hasPieces, InstantSource clock) {
         this.log = log;
-        this.garbage = garbage;
+        this.gc = gc;
         this.hasPieces = hasPieces;
         this.clock = clock;
     }
@@ -89,7 +89,7 @@ final class ResourceService {
     }
 
     List<ClientView> clients() {
-        return ScheduledBackups.clients(RecordView.in(log.state()), clock.instant());
+        return BackupFreshness.clients(StateQueries.in(log.state()), clock.instant());
     }
 
     ResourceView put(ResourceView view) {
@@ -97,17 +97,17 @@ final class ResourceService {
         requireOwnAddress(log.state(), resource);
         requireOwnSyntax(log.state(), resource);
         if (resource.type() == Resource.Type.DEVICE) {
-            Pools.requirePossible(RecordView.in(log.state()), DeviceResource.of(resource));
+            PoolQueries.requirePossible(StateQueries.in(log.state()), DeviceResource.of(resource));
         }
         if (resource.type() == Resource.Type.CLIENT) {
             ClusterState now = log.state();
-            new AgentAddresses(now)
+            new AgentAddressCheck(now)
                     .taken(stored(now, resource.id()), resource)
                     .ifPresent(taken -> {
                         throw new ApiException(
                                 ApiException.Kind.REFUSED,
                                 "Refused client '" + resource.name() + "': " + taken,
-                                AgentAddresses.NEXT);
+                                AgentAddressCheck.NEXT);
                     });
         }
         return write(resource, view.version());
@@ -136,13 +136,14 @@ final class ResourceService {
     }
 
     private ResourceView write(Resource resource, long version) {
-        Reply reply = log.submit(new Command.PutResource(resource, version)).reply();
-        return ResourceView.of(resource, reply instanceof Reply.Done done ? done.version() : -1);
+        CommandReply reply = log.submit(new StateCommand.PutResource(resource, version)).reply();
+        return ResourceView.of(
+                resource, reply instanceof CommandReply.Done done ? done.version() : -1);
     }
 
     UUID delete(UUID id) {
         requireUnneeded(id);
-        log.submit(new Command.DeleteResource(id, Command.ANY_VERSION));
+        log.submit(new StateCommand.DeleteResource(id, StateCommand.ANY_VERSION));
         return id;
     }
 
@@ -171,11 +172,11 @@ final class ResourceService {
             }
             requireNotTheLeaders(resource);
             if (resource.type() == Resource.Type.SIGN_ON) {
-                var _ = SignOn.of(resource.info());
+                var _ = SsoConfig.of(resource.info());
             }
             if (resource.type() == Resource.Type.METHOD
                     || resource.type() == Resource.Type.VENDOR) {
-                var _ = Attested.of(resource);
+                var _ = AttestedStatement.of(resource);
             }
             if (resource.type() == Resource.Type.INVITATION) {
                 var _ = Invitation.of(resource);
@@ -183,10 +184,10 @@ final class ResourceService {
             Resource read = ResourceFields.canonical(resource);
             if (read.type() == Resource.Type.CLIENT) {
                 requirePatterns(ClientResource.of(read));
-                var _ = ClientDomain.move(read).map(DomainMoves::terms);
+                var _ = DomainMoveFields.move(read).map(DomainMoveOrders::terms);
             }
             // Older nodes read only the canonical form of what people type.
-            return Kind.of(read.type()).isPresent() ? read : resource;
+            return ResourceKind.of(read.type()).isPresent() ? read : resource;
         } catch (FormatException e) {
             throw new ApiException(
                     ApiException.Kind.USAGE,
@@ -214,12 +215,12 @@ final class ResourceService {
         if (resource.type() == Resource.Type.CLIENT) {
             ClientResource client = ClientResource.of(resource);
             Optional<ClientResource> before =
-                    RecordView.in(state).client(resource.id()).map(old -> old.view());
-            ExcludeSyntax.require(
+                    StateQueries.in(state).client(resource.id()).map(old -> old.view());
+            ExcludePatternCheck.require(
                     resource.name(),
                     client.rules().exclude(),
                     before.map(old -> old.rules().exclude()).orElse(List.of()));
-            SourceNames.require(
+            DatabaseSourceCheck.require(
                     resource.name(),
                     client.sources(),
                     before.map(ClientResource::sources).orElse(List.of()));
@@ -246,7 +247,7 @@ final class ResourceService {
                 .filter(r -> r.type() == Resource.Type.DOMAIN_KEY)
                 .ifPresent(this::requireNoFormerClient);
         stored(log.state(), id).ifPresent(ResourceService::requireNotTheLeaders);
-        if (Verdicts.isEvidence(log.state(), id)) {
+        if (RestoreTestVerdicts.isEvidence(log.state(), id)) {
             throw new ApiException(
                     ApiException.Kind.REFUSED,
                     "Refused: a verdict stays as long as its client does",
@@ -257,7 +258,7 @@ final class ResourceService {
     private void requireNoFormerClient(Resource key) {
         UUID domain = DomainKeyResource.of(key).domain();
         for (VersionedResource client : log.state().resources(Resource.Type.CLIENT)) {
-            if (ClientDomain.hasLeft(client.resource(), domain)) {
+            if (DomainMoveFields.hasLeft(client.resource(), domain)) {
                 throw new ApiException(
                         ApiException.Kind.REFUSED,
                         "Refused: key '%s' cannot go: client '%s' had it, and needs it for its older backups and for a new enrolment"
@@ -269,7 +270,7 @@ final class ResourceService {
 
     /** The record forgets old jobs; the catalogs know all pieces. */
     private void requireNoPieces(UUID id) {
-        RecordView record = RecordView.in(log.state());
+        StateQueries record = StateQueries.in(log.state());
         record.client(id)
                 .filter(_ -> stored(record.state(), id).filter(hasPieces).isPresent())
                 .ifPresent(client -> {
@@ -306,7 +307,8 @@ final class ResourceService {
                     first.next());
         }
         for (ResourceView view : changes.put()) {
-            log.oldNodes().requireKnown(new Command.PutResource(view.toResource(), view.version()));
+            log.oldNodes()
+                    .requireKnown(new StateCommand.PutResource(view.toResource(), view.version()));
         }
         List<ResourceView> written =
                 changes.put().stream().map(v -> write(checked(v), v.version())).toList();
@@ -317,29 +319,29 @@ final class ResourceService {
     ForecastView forecast(Requests.Changes changes) {
         ClusterState now = log.state();
         Tried tried = tryOut(now, changes);
-        RecordView before = RecordView.in(now);
-        RecordView after = RecordView.in(tried.state());
+        StateQueries before = StateQueries.in(now);
+        StateQueries after = StateQueries.in(tried.state());
         return new ForecastView(
                 tried.refused(),
                 isKeptOtherwise(before, after)
-                        ? Forecast.ending(
-                                garbage.retention(now, AHEAD).pieces(),
-                                garbage.retention(tried.state(), AHEAD).pieces())
+                        ? ChangeImpact.ending(
+                                gc.retention(now, AHEAD).pieces(),
+                                gc.retention(tried.state(), AHEAD).pieces())
                         : List.of(),
-                Forecast.stopped(before, after),
-                Forecast.unreachable(before, after),
-                Forecast.dropped(before, after),
-                Forecast.locked(before, after),
+                ChangeImpact.stopped(before, after),
+                ChangeImpact.unreachable(before, after),
+                ChangeImpact.dropped(before, after),
+                ChangeImpact.locked(before, after),
                 Stream.of(
-                                Forecast.unbounded(before, after).stream(),
-                                Weakening.of(before, after).stream(),
-                                PoolNotes.of(before, after).stream())
+                                ChangeImpact.unbounded(before, after).stream(),
+                                ProtectionDowngrades.of(before, after).stream(),
+                                PoolChangeWarnings.of(before, after).stream())
                         .flatMap(lines -> lines)
                         .toList());
     }
 
     /** Whether any client's pieces are kept for another time than before. */
-    private static boolean isKeptOtherwise(RecordView before, RecordView after) {
+    private static boolean isKeptOtherwise(StateQueries before, StateQueries after) {
         return before.clients().stream()
                 .anyMatch(c -> !before.keeping(c.id()).equals(after.keeping(c.id())));
     }
@@ -355,14 +357,14 @@ final class ResourceService {
                     "Send them in parts");
         }
         List<ForecastView.Refusal> refused = new ArrayList<>();
-        Forecast.Trial trial = new Forecast.Trial(now, clock.instant());
+        ChangeImpact.DryRun trial = new ChangeImpact.DryRun(now, clock.instant());
         for (ResourceView view : changes.put()) {
             String what = view.type() + " " + view.name();
             try {
                 Resource next = checked(view);
                 requireOwnAddress(trial.state(), next);
                 requireOwnSyntax(now, next);
-                trial.take(what, new Command.PutResource(next, view.version()), refused);
+                trial.take(what, new StateCommand.PutResource(next, view.version()), refused);
             } catch (ApiException e) {
                 refused.add(
                         new ForecastView.Refusal(what, String.valueOf(e.getMessage()), e.next()));
@@ -378,13 +380,16 @@ final class ResourceService {
             String what = names.getOrDefault(id, id.toString());
             try {
                 requireUnneeded(id);
-                trial.take(what, new Command.DeleteResource(id, Command.ANY_VERSION), refused);
+                trial.take(
+                        what,
+                        new StateCommand.DeleteResource(id, StateCommand.ANY_VERSION),
+                        refused);
             } catch (ApiException e) {
                 refused.add(
                         new ForecastView.Refusal(what, String.valueOf(e.getMessage()), e.next()));
             }
         }
-        AgentAddresses agents = new AgentAddresses(trial.state());
+        AgentAddressCheck agents = new AgentAddressCheck(trial.state());
         for (ResourceView view : changes.put()) {
             stored(trial.state(), view.id())
                     .flatMap(next -> agents.taken(stored(now, view.id()), next))
@@ -393,7 +398,7 @@ final class ResourceService {
                                     new ForecastView.Refusal(
                                             view.type() + " " + view.name(),
                                             taken,
-                                            AgentAddresses.NEXT)));
+                                            AgentAddressCheck.NEXT)));
         }
         return new Tried(trial.state(), refused);
     }

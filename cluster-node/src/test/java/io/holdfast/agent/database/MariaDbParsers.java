@@ -31,8 +31,8 @@ public final class MariaDbParsers {
 
     /** Chooses the transactions of database {@code a}. What the survey has taken must be readable, and be whole events without XA. */
     public static void binlog(byte[] log) throws IOException {
-        BinlogUntil.Log surveyed =
-                new BinlogUntil("a", UNTIL, _ -> {})
+        BinlogTimeFilter.Log surveyed =
+                new BinlogTimeFilter("a", UNTIL, _ -> {})
                         .survey("bin.1", new ByteArrayInputStream(log), 400);
         try (InputStream in = surveyed.chosen(new ByteArrayInputStream(log))) {
             in.skipNBytes(4);
@@ -49,9 +49,11 @@ public final class MariaDbParsers {
 
     /** Keeps the part of database {@code a}. That must be as long as the survey says, and be whole events. */
     public static void ownBinlog(byte[] log) throws IOException {
-        OwnBinlog own = new OwnBinlog(new LoggedDatabase("a"), new ByteArrayInputStream(log));
-        BinlogWalk walk =
-                new BinlogWalk(
+        SingleDatabaseBinlog own =
+                new SingleDatabaseBinlog(
+                        new BinlogDatabaseMatcher("a"), new ByteArrayInputStream(log));
+        BinlogEventReader walk =
+                new BinlogEventReader(
                         new ByteArrayInputStream(
                                 own.kept(new ByteArrayInputStream(log)).readAllBytes()));
         try {
@@ -68,7 +70,8 @@ public final class MariaDbParsers {
 
     /** Makes statements of what the client prints for a table with each kind of column, and one with a text. */
     public static void rows(byte[] printed) throws IOException {
-        try (MariaDbRows rows = new MariaDbRows(new ByteArrayInputStream(printed), TABLES)) {
+        try (MariaDbRowDumper rows =
+                new MariaDbRowDumper(new ByteArrayInputStream(printed), TABLES)) {
             var _ = rows.position();
             rows.transferTo(OutputStream.nullOutputStream());
         }

@@ -15,17 +15,17 @@ import org.junit.jupiter.api.Test;
 class FindScopeTest {
     @Test
     void aCallerCannotWidenWhomHisSearchAsks() {
-        Scene scene = new Scene();
+        AccessFixture fixture = new AccessFixture();
         Rights own = Rights.parse("restore-operator:group=web");
         List<Object> asked = new ArrayList<>();
         NodeApi gated =
-                Gate.before(
+                Authorizer.before(
                         Apis.answering(call -> {
                             asked.add(call.argument());
                             return new FoundView(List.of(), 0, 0, 0, List.of());
                         }),
-                        scene::state,
-                        () -> scene.now);
+                        fixture::state,
+                        () -> fixture.now);
         FindApi.Search search = new FindApi.Search("pay", false, null, null, 50);
 
         ScopedValue.where(Caller.CURRENT, Caller.operator("bob", own, null))

@@ -48,7 +48,7 @@ class RightsTableTest {
                     "ls",
                     new Requests.Listing(FakeNodeApi.PIECE, "", false, null, null),
                     "acknowledge",
-                    new OwnerApi.Acknowledgement(List.of(Scene.WWW), false),
+                    new OwnerApi.Acknowledgement(List.of(AccessFixture.WWW), false),
                     "job",
                     FakeNodeApi.JOB,
                     "jobCourse",
@@ -56,8 +56,8 @@ class RightsTableTest {
                     "restoreTest",
                     FakeNodeApi.JOB);
 
-    private final Scene scene = new Scene();
-    private final UUID asked = scene.ownersJob(0, () -> {});
+    private final AccessFixture fixture = new AccessFixture();
+    private final UUID asked = fixture.ownersJob(0, () -> {});
 
     /** The call has passed the gate. */
     private static final class Passed extends RuntimeException {
@@ -88,7 +88,7 @@ class RightsTableTest {
                                     new Apis.Call(
                                             method,
                                             ResourceView.of(
-                                                    scene.state()
+                                                    fixture.state()
                                                             .resources(type)
                                                             .getFirst()
                                                             .resource(),
@@ -131,9 +131,9 @@ class RightsTableTest {
 
     /** The client is given to bob, and then to somebody else. */
     private String ownersCell(Apis.Call call) {
-        scene.giveWwwTo("bob");
+        fixture.giveWwwTo("bob");
         boolean own = passes(call, "data-owner");
-        scene.giveWwwTo("eve");
+        fixture.giveWwwTo("eve");
         return passes(call, "data-owner") ? "any" : own ? "own" : "–";
     }
 
@@ -143,21 +143,22 @@ class RightsTableTest {
         NodeApi behind =
                 Apis.answering(inner -> {
                     if (inner.name().equals("jobCourse")) {
-                        return Scene.RESTORE;
+                        return AccessFixture.RESTORE;
                     }
                     if (inner.name().equals(call.name()) && !inner.name().matches("piece|job")) {
                         throw new Passed();
                     }
                     return inner.name().equals("job")
-                            ? scene.fake.job(FakeNodeApi.JOB)
-                            : inner.on(scene.fake);
+                            ? fixture.fake.job(FakeNodeApi.JOB)
+                            : inner.on(fixture.fake);
                 });
         try {
             ScopedValue.where(
                             Caller.CURRENT,
                             Caller.operator("bob", Rights.parse(rights), null)
                                     .with(() -> FakeNodeApi.JOB))
-                    .run(() -> call.on(Gate.before(behind, scene::state, () -> scene.now)));
+                    .run(() ->
+                            call.on(Authorizer.before(behind, fixture::state, () -> fixture.now)));
             return true;
         } catch (Passed e) {
             return true;
@@ -184,11 +185,11 @@ class RightsTableTest {
         }
         Class<?> plain = (Class<?>) type;
         return switch (plain.getSimpleName()) {
-            case "ResourceView" -> scene.view("client", "www");
+            case "ResourceView" -> fixture.view("client", "www");
             case "UUID" ->
                     name.equals("cancelJob")
                             ? asked
-                            : name.matches("hold|ids") ? Scene.HOLD : Scene.WWW;
+                            : name.matches("hold|ids") ? AccessFixture.HOLD : AccessFixture.WWW;
             case "String" -> "www";
             case "int" -> 1;
             case "long" -> 1L;

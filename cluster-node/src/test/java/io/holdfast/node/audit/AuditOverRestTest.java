@@ -13,10 +13,10 @@ import io.holdfast.node.api.Requests;
 import io.holdfast.node.audit.MemoryCluster.Node;
 import io.holdfast.node.cli.HoldfastCommand;
 import io.holdfast.node.client.RestClient;
-import io.holdfast.node.init.ClusterFiles;
+import io.holdfast.node.init.ClusterFolderLayout;
 import io.holdfast.node.init.OperatorContext;
 import io.holdfast.node.rest.FakeNodeApi;
-import io.holdfast.node.rest.Portals;
+import io.holdfast.node.rest.PortalSessions;
 import io.holdfast.node.rest.RestServer;
 import io.holdfast.node.rest.TestPki;
 import io.holdfast.standard.AuditEntry;
@@ -104,7 +104,7 @@ class AuditOverRestTest {
         context =
                 Files.writeString(
                         home.resolve("operator/test.json"),
-                        Files.readString(ClusterFiles.context(home))
+                        Files.readString(ClusterFolderLayout.context(home))
                                 .replace("127.10.11.44:8443", leader.toString())
                                 .replace("127.50.4.4:8443", "127.0.0.1:1"));
         byWayOfDr = client(OperatorContext.read(context).identity(), dr);
@@ -116,11 +116,11 @@ class AuditOverRestTest {
                         "127.0.0.1",
                         0,
                         TlsMaterial.load(temp.resolve("c/nodes/" + node.id + "/identity")),
-                        Audited.around(api, node.spool, node::state),
+                        AuditInterceptor.around(api, node.spool, node::state),
                         (_, _, _) -> {},
                         node.spool,
                         InstantSource.system(),
-                        Portals.NONE);
+                        PortalSessions.NONE);
         open.add(server);
         return Endpoint.of("127.0.0.1", server.port());
     }
@@ -162,7 +162,7 @@ class AuditOverRestTest {
 
     @Test
     void whoAsksHowFarItIsIsNotNotedAgain() {
-        NodeApi api = Audited.around(Apis.answering(_ -> null), l1.spool, l1::state);
+        NodeApi api = AuditInterceptor.around(Apis.answering(_ -> null), l1.spool, l1::state);
         Requests.Verify verify = new Requests.Verify(UUID.randomUUID(), null, true);
         ScopedValue.where(Caller.CURRENT, new Caller("operator", "poller", null))
                 .run(() -> {
@@ -199,10 +199,10 @@ class AuditOverRestTest {
         Files.write(file, lines.subList(0, 900));
         assertThat(audit("verify --file " + file + " --head " + head))
                 .matches(r -> r.code() == 1 && r.out().contains("ends with 900:"));
-        ClerkTest.forge(lines, 600, 601);
+        AuditLogSyncTest.forge(lines, 600, 601);
         assertThat(audit("verify --file " + Files.write(file, lines)).out())
                 .contains("entry 602 does not follow");
-        ClerkTest.forge(lines, 600, lines.size());
+        AuditLogSyncTest.forge(lines, 600, lines.size());
         assertThat(audit("verify --file " + Files.write(file, lines)))
                 .matches(r -> r.code() == 1 && r.out().contains("has no entry"));
 

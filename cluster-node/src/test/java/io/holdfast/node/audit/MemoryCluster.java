@@ -2,17 +2,17 @@ package io.holdfast.node.audit;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.holdfast.modeswitch.ChangeKind;
+import io.holdfast.modeswitch.EpochChangeKind;
 import io.holdfast.node.api.Apis;
 import io.holdfast.node.api.AuditApi;
 import io.holdfast.node.api.AuditView;
 import io.holdfast.node.api.Caller;
 import io.holdfast.node.api.Origin;
-import io.holdfast.replication.state.Applied;
+import io.holdfast.replication.state.ApplyResult;
 import io.holdfast.replication.state.ClusterState;
-import io.holdfast.replication.state.Command;
-import io.holdfast.replication.state.Entry;
-import io.holdfast.replication.state.Reply;
+import io.holdfast.replication.state.CommandEntry;
+import io.holdfast.replication.state.CommandReply;
+import io.holdfast.replication.state.StateCommand;
 import io.holdfast.standard.Deed;
 import io.holdfast.standard.Epoch;
 import io.holdfast.standard.Site;
@@ -39,15 +39,16 @@ final class MemoryCluster implements AutoCloseable {
     MemoryCluster(Path temp) {
         this.temp = temp;
         Epoch first = new Epoch(1, Site.LOCAL);
-        apply(first, Command.EpochChange.first(first, UUID.randomUUID(), "ada"));
+        apply(first, StateCommand.EpochChange.first(first, UUID.randomUUID(), "ada"));
     }
 
-    void apply(Epoch epoch, Command command) {
-        Applied applied =
+    void apply(Epoch epoch, StateCommand command) {
+        ApplyResult applied =
                 state.apply(
-                        new Entry(UUID.randomUUID(), epoch, now.toEpochMilli() * 1000, command),
+                        new CommandEntry(
+                                UUID.randomUUID(), epoch, now.toEpochMilli() * 1000, command),
                         ++index);
-        assertThat(applied.reply()).isInstanceOf(Reply.Done.class);
+        assertThat(applied.reply()).isInstanceOf(CommandReply.Done.class);
         state = applied.state();
     }
 
@@ -64,20 +65,20 @@ final class MemoryCluster implements AutoCloseable {
         Epoch next = had.epoch().successor(Site.DR);
         UUID id = UUID.randomUUID();
         state = ClusterState.empty();
-        apply(next, new Command.SeedBegin(id, had.toBytes().size(), had.hash()));
-        apply(next, new Command.SeedChunk(id, 0, had.toBytes()));
+        apply(next, new StateCommand.SeedBegin(id, had.toBytes().size(), had.hash()));
+        apply(next, new StateCommand.SeedChunk(id, 0, had.toBytes()));
         apply(
                 next,
-                new Command.SeedEnd(
+                new StateCommand.SeedEnd(
                         id,
-                        new Command.EpochChange(
+                        new StateCommand.EpochChange(
                                 next,
                                 id,
                                 had.lineageOf(had.epoch()),
                                 1,
                                 1,
                                 had.hash(),
-                                ChangeKind.FORCED,
+                                EpochChangeKind.FORCED,
                                 "fire",
                                 "ada")));
         leader = Optional.of("d1");
@@ -98,11 +99,11 @@ final class MemoryCluster implements AutoCloseable {
         nodes.values().forEach(n -> n.spool.close());
     }
 
-    final class Node implements Fellows {
+    final class Node implements AuditPeers {
         final String id;
         final Path folder;
-        final Spool spool;
-        final Clerk clerk;
+        final AuditSpool spool;
+        final AuditLogSync clerk;
         AuditApi api;
         boolean up = true;
         Optional<ClusterState> behind = Optional.empty();
@@ -110,8 +111,8 @@ final class MemoryCluster implements AutoCloseable {
         Node(String id) throws IOException {
             this.id = id;
             folder = temp.resolve(id);
-            spool = new Spool(folder, id, () -> now, () -> {});
-            clerk = new Clerk(folder, spool, this, () -> now);
+            spool = new AuditSpool(folder, id, () -> now, () -> {});
+            clerk = new AuditLogSync(folder, spool, this, () -> now);
             api = clerk.api();
         }
 
@@ -140,7 +141,7 @@ final class MemoryCluster implements AutoCloseable {
         }
 
         Path file(long part) {
-            return new Archive(folder).file(part);
+            return new AuditArchive(folder).file(part);
         }
 
         @Override
@@ -159,10 +160,12 @@ final class MemoryCluster implements AutoCloseable {
         }
 
         @Override
-        public void submit(Command.DeedsNoted command) {
+        public void submit(StateCommand.DeedsNoted command) {
             apply(
                     state.epoch(),
-                    Entry.parse(new Entry(UUID.randomUUID(), state.epoch(), 0, command).toBytes())
+                    CommandEntry.parse(
+                                    new CommandEntry(UUID.randomUUID(), state.epoch(), 0, command)
+                                            .toBytes())
                             .command());
         }
 

@@ -29,7 +29,7 @@ final class GridTarget {
     /** Its samples are an empty message of each type that can be written so, in its envelope. */
     static Target make() throws Exception {
         ClassLoader grid = loader();
-        var _ = grid.loadClass(OURS + "IgniteGrids").getConstructor().newInstance();
+        var _ = grid.loadClass(OURS + "IgniteGridEngine").getConstructor().newInstance();
         Class<?> message = grid.loadClass(CARRIED + "Message");
         Object providers = Array.newInstance(grid.loadClass(CARRIED + "MessageFactoryProvider"), 1);
         Array.set(
@@ -49,7 +49,8 @@ final class GridTarget {
                                 long.class,
                                 boolean.class);
 
-        Constructor<?> made = grid.loadClass(OURS + "Letters").getDeclaredConstructors()[0];
+        Constructor<?> made =
+                grid.loadClass(OURS + "IgniteMessageCodec").getDeclaredConstructors()[0];
         Method write = made.getDeclaringClass().getDeclaredMethod("write", message);
         Method read = made.getDeclaringClass().getDeclaredMethod("read", byte[].class);
         List.of(made, write, read).forEach(one -> one.setAccessible(true));
@@ -95,7 +96,10 @@ final class GridTarget {
     private static ClassLoader loader() throws Exception {
         List<URL> places = new ArrayList<>();
         places.add(
-                Class.forName(OURS + "Door").getProtectionDomain().getCodeSource().getLocation());
+                Class.forName(OURS + "GridPeerVerifier")
+                        .getProtectionDomain()
+                        .getCodeSource()
+                        .getLocation());
         try (DirectoryStream<Path> jars =
                 Files.newDirectoryStream(Path.of("target/dist/grid"), "{ignite,cache}-*.jar")) {
             for (Path jar : jars) {

@@ -2,12 +2,12 @@ package io.holdfast.node.fuzz;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
-import io.holdfast.agent.packages.Manifest;
+import io.holdfast.agent.packages.AdminStatement;
+import io.holdfast.agent.packages.MethodRollout;
 import io.holdfast.agent.packages.PackageFile;
-import io.holdfast.agent.packages.Rollout;
-import io.holdfast.agent.packages.Statement;
-import io.holdfast.agent.packages.Trust;
+import io.holdfast.agent.packages.PackageManifest;
 import io.holdfast.agent.packages.VendorKeys;
+import io.holdfast.agent.packages.VendorTrust;
 import io.holdfast.standard.FormatException;
 import io.holdfast.standard.Release;
 import java.io.ByteArrayOutputStream;
@@ -32,23 +32,23 @@ final class PackageTargets {
         ByteArrayOutputStream zip = new ByteArrayOutputStream();
         PackageFile.pack(EXAMPLE, vendor.getPrivate(), zip);
         Release one = new Release(1, 0, 0);
-        Rollout rollout =
-                Rollout.none("tar")
+        MethodRollout rollout =
+                MethodRollout.none("tar")
                         .with(
-                                new Rollout.Item(
+                                new MethodRollout.Item(
                                         one, "acme", List.of("linux-x64"), "0".repeat(64), 7))
                         .rolledBack(Optional.of(one))
                         .staged(new Release(1, 1, 0), 5, List.of());
-        Trust trust = new Trust("acme", 1, List.of(vendor.getPublic()));
+        VendorTrust trust = new VendorTrust("acme", 1, List.of(vendor.getPublic()));
         targets.add(
                 texts(
                         "method-manifest",
-                        text -> Manifest.parse(text).reach(),
-                        Files.readString(EXAMPLE.resolve(Manifest.FILE))));
+                        text -> PackageManifest.parse(text).reach(),
+                        Files.readString(EXAMPLE.resolve(PackageManifest.FILE))));
         targets.add(
                 texts(
                         "statement",
-                        text -> Statement.parse(text).summary(),
+                        text -> AdminStatement.parse(text).summary(),
                         rollout.json().print(),
                         trust.json().print()));
         targets.add(texts("vendor-key", VendorKeys::ofPem, VendorKeys.pem(vendor.getPublic())));
@@ -65,7 +65,7 @@ final class PackageTargets {
                                 file.verify();
                             }
                         },
-                        Set.of(PackageFile.Bad.class)));
+                        Set.of(PackageFile.InvalidPackage.class)));
     }
 
     private static Target texts(String name, Consumer<String> parser, String... samples) {

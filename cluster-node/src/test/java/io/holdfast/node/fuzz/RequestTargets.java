@@ -11,7 +11,7 @@ import io.holdfast.node.server.ServedCluster;
 import io.holdfast.standard.Endpoint;
 import io.holdfast.transport.tls.PeerIdentity;
 import io.holdfast.transport.tls.TlsMaterial;
-import io.holdfast.transport.wire.Errors;
+import io.holdfast.transport.wire.RpcErrors;
 import java.net.URI;
 import java.net.http.HttpClient;
 import java.net.http.HttpRequest;
@@ -166,7 +166,7 @@ final class RequestTargets {
 
                     @Override
                     public void onClose(Status status, Metadata trailers) {
-                        byte[] detail = trailers.get(Errors.DETAIL);
+                        byte[] detail = trailers.get(RpcErrors.DETAIL);
                         try {
                             answer.complete(
                                     new Answer(

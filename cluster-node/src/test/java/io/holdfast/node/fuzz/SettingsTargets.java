@@ -2,14 +2,14 @@ package io.holdfast.node.fuzz;
 
 import com.google.protobuf.ByteString;
 import com.google.protobuf.Message;
-import io.holdfast.agent.orders.GroupOrders;
-import io.holdfast.agent.orders.SettingsPieces;
+import io.holdfast.agent.orders.GroupRestoreOrders;
+import io.holdfast.agent.orders.SettingsPieceCodec;
 import io.holdfast.agent.proto.v1.GroupOrder;
 import io.holdfast.agent.proto.v1.GroupOrderBody;
 import io.holdfast.agent.proto.v1.PieceFields;
 import io.holdfast.agent.proto.v1.SettingsPiece;
-import io.holdfast.agent.settings.Adapter;
-import io.holdfast.agent.settings.Adapters;
+import io.holdfast.agent.settings.SettingsAdapter;
+import io.holdfast.agent.settings.SettingsAdapterFactory;
 import io.holdfast.chunk.ClientKeys;
 import io.holdfast.chunk.PieceHeader;
 import io.holdfast.chunk.Reference;
@@ -20,7 +20,7 @@ import io.holdfast.standard.CatalogRecord;
 import io.holdfast.standard.FormatException;
 import io.holdfast.standard.TagRule;
 import io.holdfast.transport.tls.TlsMaterial;
-import io.holdfast.transport.wire.Wire;
+import io.holdfast.transport.wire.WireCodec;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
@@ -47,14 +47,15 @@ final class SettingsTargets {
                 "{\"folder\": \"" + folder + "\", \"tag\": \"South\", \"keep\": [\"*.key\"]}";
         String ofUrls =
                 "{\"urls\": {\"a\": \"http://h/a\"}, \"tagUrl\": \"http://h/\", \"tagFields\": [\"m\"], \"headers\": {\"A\": \"b\"}}";
-        Adapter adapter = Adapters.parse(ofFolder);
+        SettingsAdapter adapter = SettingsAdapterFactory.parse(ofFolder);
         ClientKeys keys = TestCluster.keys(ID);
         CatalogRecord ordered =
-                Wire.record(ID, PieceFields.newBuilder().setClient(Wire.bytes(ID)).build());
-        SettingsPiece piece = SettingsPieces.seal("South", adapter.read(), ordered, ID, keys);
+                WireCodec.record(
+                        ID, PieceFields.newBuilder().setClient(WireCodec.bytes(ID)).build());
+        SettingsPiece piece = SettingsPieceCodec.seal("South", adapter.read(), ordered, ID, keys);
         Reference root = PieceHeader.parse(piece.getHeader().toByteArray()).open(keys);
         TlsMaterial operator = new TestPki(ID).of("operator", "ada");
-        GroupOrders.Maker maker = new GroupOrders.Maker(ID, new SecureRandom());
+        GroupRestoreOrders.Maker maker = new GroupRestoreOrders.Maker(ID, new SecureRandom());
         GroupOrder order =
                 maker.sign(
                         List.of(root),
@@ -69,7 +70,9 @@ final class SettingsTargets {
                                 .map(text -> text.getBytes(StandardCharsets.UTF_8))
                                 .toList(),
                         Optional.empty(),
-                        bytes -> Adapters.parse(new String(bytes, StandardCharsets.UTF_8)),
+                        bytes ->
+                                SettingsAdapterFactory.parse(
+                                        new String(bytes, StandardCharsets.UTF_8)),
                         Set.of(FormatException.class)),
                 of(
                         "settings-piece",
@@ -77,26 +80,28 @@ final class SettingsTargets {
                         bytes -> {
                             SettingsPiece sent = SettingsPiece.parseFrom(bytes);
                             var _ =
-                                    SettingsPieces.requireOrdered(
+                                    SettingsPieceCodec.requireOrdered(
                                             sent, "South", ordered, ID, keys.domain());
-                            var _ = SettingsPieces.open(sent, header -> header.open(keys));
+                            var _ = SettingsPieceCodec.open(sent, header -> header.open(keys));
                         }),
                 of(
                         "settings-folder",
-                        SettingsPieces.open(piece, _ -> root),
-                        bytes -> adapter.write(SettingsPieces.document(bytes).getSettingsList())),
+                        SettingsPieceCodec.open(piece, _ -> root),
+                        bytes ->
+                                adapter.write(
+                                        SettingsPieceCodec.document(bytes).getSettingsList())),
                 of(
                         "group-order",
                         GroupOrderBody.parseFrom(order.getBody()),
                         bytes ->
-                                GroupOrders.read(
+                                GroupRestoreOrders.read(
                                                 order.toBuilder()
                                                         .setBody(ByteString.copyFrom(bytes))
                                                         .build())
                                         .root(
                                                 "South",
                                                 ID,
-                                                GroupOrders.Agreement.of(operator.key()),
+                                                GroupRestoreOrders.Agreement.of(operator.key()),
                                                 pads)));
     }
 

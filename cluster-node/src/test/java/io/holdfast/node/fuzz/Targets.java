@@ -4,23 +4,23 @@ import com.google.protobuf.ByteString;
 import com.google.protobuf.InvalidProtocolBufferException;
 import com.google.protobuf.Message;
 import io.holdfast.agent.config.AgentConfig;
-import io.holdfast.agent.database.MariaDbEvents;
-import io.holdfast.agent.database.MariaDbScript;
+import io.holdfast.agent.database.MariaDbDumpRewriter;
+import io.holdfast.agent.database.MariaDbEventDisabler;
 import io.holdfast.agent.files.FileCache;
 import io.holdfast.agent.find.IndexSearch;
 import io.holdfast.agent.orders.NamePattern;
-import io.holdfast.agent.orders.Permits;
+import io.holdfast.agent.orders.OwnerPermits;
 import io.holdfast.agent.proto.v1.FindOrder;
 import io.holdfast.agent.proto.v1.Permit;
 import io.holdfast.chunk.ChunkId;
 import io.holdfast.chunk.ChunkStore;
 import io.holdfast.chunk.ClientKeys;
 import io.holdfast.chunk.Frame;
+import io.holdfast.chunk.FrameDecoder;
 import io.holdfast.chunk.FrameKind;
 import io.holdfast.chunk.KeySlot;
 import io.holdfast.chunk.ManifestEntry;
 import io.holdfast.chunk.ManifestReader;
-import io.holdfast.chunk.Opener;
 import io.holdfast.chunk.PieceHeader;
 import io.holdfast.chunk.Reference;
 import io.holdfast.chunk.SealedStream;
@@ -30,30 +30,31 @@ import io.holdfast.chunk.bucket.BucketSettings;
 import io.holdfast.chunk.folder.FolderChunkStore;
 import io.holdfast.chunk.proto.v2.Node;
 import io.holdfast.common.config.ConfigException;
-import io.holdfast.node.alerts.OwnBook;
+import io.holdfast.node.alerts.SentAlertsFile;
 import io.holdfast.node.config.NodeConfig;
-import io.holdfast.node.config.RoleFile;
-import io.holdfast.node.init.Account;
+import io.holdfast.node.config.SiteRoleFile;
+import io.holdfast.node.init.AccountToken;
 import io.holdfast.node.init.AlertSecret;
-import io.holdfast.node.init.Keepsakes;
+import io.holdfast.node.init.EscrowedFiles;
 import io.holdfast.node.init.MbrKeys;
-import io.holdfast.node.init.Pass;
-import io.holdfast.node.init.Seal;
-import io.holdfast.node.init.SignOn;
-import io.holdfast.node.resourcefile.HostsFile;
-import io.holdfast.node.resourcefile.RecordFile;
+import io.holdfast.node.init.SealingKey;
+import io.holdfast.node.init.SsoConfig;
+import io.holdfast.node.init.UserAccount;
+import io.holdfast.node.resourcefile.ClientCsvFile;
+import io.holdfast.node.resourcefile.ResourceYamlFile;
 import io.holdfast.node.rest.TestPki;
 import io.holdfast.node.signin.IdToken;
-import io.holdfast.node.signin.Marks;
 import io.holdfast.node.signin.MockProvider;
+import io.holdfast.node.signin.UsedTokenMarks;
 import io.holdfast.node.state.TestCluster;
-import io.holdfast.node.stores.RecordCopy;
+import io.holdfast.node.stores.StateBackupFile;
+import io.holdfast.replication.proto.cluster.v1.Entry;
 import io.holdfast.replication.proto.cluster.v1.State;
-import io.holdfast.replication.state.Applied;
+import io.holdfast.replication.state.ApplyResult;
 import io.holdfast.replication.state.ClusterState;
-import io.holdfast.replication.state.Entry;
-import io.holdfast.replication.state.ReturnReport;
-import io.holdfast.replication.state.Tail;
+import io.holdfast.replication.state.CommandEntry;
+import io.holdfast.replication.state.DivergenceReport;
+import io.holdfast.replication.state.LogTail;
 import io.holdfast.replication.state.UnknownVersionException;
 import io.holdfast.standard.AlertResource;
 import io.holdfast.standard.AuditEntry;
@@ -80,9 +81,9 @@ import io.holdfast.standard.Site;
 import io.holdfast.standard.Source;
 import io.holdfast.standard.TextFiles;
 import io.holdfast.transport.epoch.EpochGuard;
-import io.holdfast.transport.join.Knock;
-import io.holdfast.transport.join.Token;
-import io.holdfast.transport.pki.Keys;
+import io.holdfast.transport.join.JoinRequest;
+import io.holdfast.transport.join.JoinToken;
+import io.holdfast.transport.pki.EcKeys;
 import io.holdfast.transport.pki.Pem;
 import io.holdfast.transport.tls.PeerIdentity;
 import java.io.ByteArrayInputStream;
@@ -194,10 +195,10 @@ final class Targets {
                         List.of(dump.getBytes(StandardCharsets.UTF_8)),
                         Optional.empty(),
                         bytes ->
-                                MariaDbScript.of(
-                                                MariaDbEvents.inDump(
+                                MariaDbDumpRewriter.of(
+                                                MariaDbEventDisabler.inDump(
                                                         new ByteArrayInputStream(bytes),
-                                                        MariaDbEvents.Change.DISABLE),
+                                                        MariaDbEventDisabler.Change.DISABLE),
                                                 "shop")
                                         .readAllBytes(),
                         Set.of()));
@@ -205,9 +206,9 @@ final class Targets {
 
     private void people() throws Exception {
         SecureRandom random = new SecureRandom();
-        Seal seal = Seal.random(random);
-        Pass pass = new Pass(ID, seal);
-        text("pass", Pass::parse, pass.print());
+        SealingKey seal = SealingKey.random(random);
+        AccountToken pass = new AccountToken(ID, seal);
+        text("pass", AccountToken::parse, pass.print());
         text(
                 "cookie",
                 text ->
@@ -216,15 +217,17 @@ final class Targets {
                                 "it opens as sealed, or not"),
                 seal.close("p", "ada", random));
         Permit permit =
-                Permits.make(
-                        Map.of(ID, List.of(Keys.generate(random).getPublic())),
+                OwnerPermits.make(
+                        Map.of(ID, List.of(EcKeys.generate(random).getPublic())),
                         new TestPki(ID).of("operator", "permit.x"));
         Resource owner =
                 new OwnerResource("finance", List.of(), Optional.empty(), Optional.empty())
                         .toResource(ID);
         text(
                 "permit",
-                text -> Permits.clients(Permits.of(owner.withOptional(OwnerResource.PERMIT, text))),
+                text ->
+                        OwnerPermits.clients(
+                                OwnerPermits.of(owner.withOptional(OwnerResource.PERMIT, text))),
                 Base64.getEncoder().encodeToString(permit.toByteArray()));
         text(
                 "owners-address",
@@ -252,20 +255,23 @@ final class Targets {
                                                         .startsWith("https://hooks.example/a/"),
                                                 "it stays where it is allowed")),
                 "https://hooks.example/a/b/c?d=e");
-        text("marks", Marks::parse, seal.mark("a") + ":17 " + seal.mark("b") + ":18");
+        text("marks", UsedTokenMarks::parse, seal.mark("a") + ":17 " + seal.mark("b") + ":18");
         try (MockProvider mock = new MockProvider()) {
-            SignOn provider =
-                    new SignOn(mock.issuer, MockProvider.CLIENT, "", "email", "", mock.authority);
-            Account account =
-                    Account.begin(ID, "ada", Pem.certificates(mock.authority), "bob")
-                            .with(Map.of(Account.WAY, "LINK", Account.DETAIL, "17"));
+            SsoConfig provider =
+                    new SsoConfig(
+                            mock.issuer, MockProvider.CLIENT, "", "email", "", mock.authority);
+            UserAccount account =
+                    UserAccount.begin(ID, "ada", Pem.certificates(mock.authority), "bob")
+                            .with(Map.of(UserAccount.WAY, "LINK", UserAccount.DETAIL, "17"));
             text(
                     "account",
-                    text -> new Account(ID, "ada", Json.parse(text).view().strings()).toResource(),
+                    text ->
+                            new UserAccount(ID, "ada", Json.parse(text).view().strings())
+                                    .toResource(),
                     Json.strings(account.fields()).print());
             text(
                     "sign-on",
-                    text -> SignOn.of(Json.parse(text).view().strings()),
+                    text -> SsoConfig.of(Json.parse(text).view().strings()),
                     Json.strings(provider.toResource(ID, false).info()).print());
             String keys = mock.keys();
             text(
@@ -337,10 +343,10 @@ final class Targets {
 
     private void texts() throws IOException {
         String mbr = Files.readString(Path.of("../standard/src/test/resources/golden/mbr.txt"));
-        KeyPair clusterKey = Keys.generate(new SecureRandom());
+        KeyPair clusterKey = EcKeys.generate(new SecureRandom());
         Json keys =
                 new MbrKeys(
-                                new Keepsakes(Map.of("ca/ca.pem", "text")),
+                                new EscrowedFiles(Map.of("ca/ca.pem", "text")),
                                 clusterKey.getPublic(),
                                 "c2xvdA==")
                         .toJson();
@@ -381,13 +387,13 @@ final class Targets {
                                 "changed, and taken"),
                 link);
         text("mbr-keys", text -> MbrKeys.of(Json.parse(text)), keys.print());
-        RecordCopy copy =
-                new RecordCopy(
+        StateBackupFile copy =
+                new StateBackupFile(
                         "l1",
                         Instant.EPOCH,
                         ClusterState.NO_EPOCH,
                         "",
-                        Tail.of(ID, 1, 1, ClusterState.empty(), List.of()));
+                        LogTail.of(ID, 1, 1, ClusterState.empty(), List.of()));
         targets.add(
                 new Target(
                         "record-copy",
@@ -395,7 +401,7 @@ final class Targets {
                         Optional.empty(),
                         bytes ->
                                 require(
-                                        RecordCopy.open(bytes, clusterKey.getPrivate())
+                                        StateBackupFile.open(bytes, clusterKey.getPrivate())
                                                 .equals(copy),
                                         "changed, and taken"),
                         IO));
@@ -425,16 +431,17 @@ final class Targets {
                 "127.0.0.1:6543",
                 "[fe80::1%eth0]:6543",
                 "db1.example.org");
-        Token token =
-                Token.parse(
+        JoinToken token =
+                JoinToken.parse(
                         "holdfast1.agent." + "A".repeat(64) + "@backup1.example:8445,[::1]:8445");
         SecureRandom chance = new SecureRandom();
-        text("token", Token::parse, token.print());
+        text("token", JoinToken::parse, token.print());
         text("parcel", token::open, token.seal(Json.of("keys"), chance));
         text(
                 "knock",
-                Knock::parse,
-                new Knock(ID, token.proof(), "mark", Keys.generate(chance).getPublic()).print());
+                JoinRequest::parse,
+                new JoinRequest(ID, token.proof(), "mark", EcKeys.generate(chance).getPublic())
+                        .print());
         text("release", Release::parse, "0.2", "1.10.3");
         text(
                 "rights",
@@ -512,7 +519,7 @@ final class Targets {
                         "certificate-key",
                         List.of(ada.getPublicKey().getEncoded()),
                         Optional.empty(),
-                        bytes -> Keys.publicKey(Base64.getEncoder().encodeToString(bytes)),
+                        bytes -> EcKeys.publicKey(Base64.getEncoder().encodeToString(bytes)),
                         Set.of(FormatException.class)));
     }
 
@@ -597,8 +604,9 @@ final class Targets {
     private static void walk(byte[] node) throws IOException {
         ChunkId child = ChunkId.of(new byte[ChunkId.BYTES]);
         Reference id = Reference.of(child, new byte[Reference.KEY_BYTES]);
-        Opener.Opened opened =
-                new Opener.Opened(FrameKind.NODE, node, Collections.nCopies(children(node), child));
+        FrameDecoder.Opened opened =
+                new FrameDecoder.Opened(
+                        FrameKind.NODE, node, Collections.nCopies(children(node), child));
         ManifestReader reader = new ManifestReader(_ -> opened);
         int left = 10_000;
         try {
@@ -636,8 +644,8 @@ final class Targets {
         message(
                 "log-entry",
                 entries,
-                io.holdfast.replication.proto.cluster.v1.Entry.getDefaultInstance(),
-                bytes -> apply(base, Entry.parse(ByteString.copyFrom(bytes))),
+                Entry.getDefaultInstance(),
+                bytes -> apply(base, CommandEntry.parse(ByteString.copyFrom(bytes))),
                 RECORD);
         message(
                 "cluster-state",
@@ -653,16 +661,16 @@ final class Targets {
         bytes(
                 "return-report",
                 reports,
-                bytes -> ReturnReport.parse(ByteString.copyFrom(bytes)),
+                bytes -> DivergenceReport.parse(ByteString.copyFrom(bytes)),
                 RECORD);
     }
 
     /** What is in the log is applied by every node: a command that breaks one breaks all. */
-    private static void apply(ClusterState state, Entry entry) {
+    private static void apply(ClusterState state, CommandEntry entry) {
         try {
-            Applied applied =
+            ApplyResult applied =
                     state.apply(
-                            new Entry(
+                            new CommandEntry(
                                     entry.operation(),
                                     state.epoch(),
                                     entry.timeMicros(),
@@ -707,8 +715,8 @@ final class Targets {
         file("epoch-file", epoch, EpochGuard::open, IO);
 
         Path role = temp.resolve("role.json");
-        new RoleFile("ACTIVE", new Epoch(3, Site.DR), ID).write(role);
-        file("role-file", role, RoleFile::read, IO);
+        new SiteRoleFile("ACTIVE", new Epoch(3, Site.DR), ID).write(role);
+        file("role-file", role, SiteRoleFile::read, IO);
 
         FileCache.Key key =
                 new FileCache.Key(
@@ -773,15 +781,18 @@ final class Targets {
                         home.resolve("hosts.csv"),
                         "name,source,critical\r\ndb1,\"/a,\"\"b;/c\",true\r\n"),
                 file ->
-                        HostsFile.parse(
+                        ClientCsvFile.parse(
                                 "hosts.csv", TextFiles.decode(Files.readAllBytes(file)), _ -> {}),
                 Set.of(ConfigException.class, IOException.class));
-        text("alert-book", OwnBook::parse, "{\"messages\":2,\"open\":{\"no-leader: cluster\":17}}");
+        text(
+                "alert-book",
+                SentAlertsFile::parse,
+                "{\"messages\":2,\"open\":{\"no-leader: cluster\":17}}");
         text("alert-hook", AlertSecret.Hook::parse, "https://example.org:8443/a?b=c\nBearer x");
         file(
                 "record-file",
                 record,
-                file -> RecordFile.parse("cluster.yaml", Files.readString(file)),
+                file -> ResourceYamlFile.parse("cluster.yaml", Files.readString(file)),
                 Set.of(ConfigException.class, IOException.class));
     }
 
@@ -821,7 +832,7 @@ final class Targets {
             }
             try (ChunkStore store =
                     FolderChunkStore.open(folder, FolderChunkStore.Options.DEFAULT)) {
-                for (ChunkStore.Tailed frame : store.inventory()) {
+                for (ChunkStore.TailEntry frame : store.inventory()) {
                     store.read(frame.id());
                 }
             }

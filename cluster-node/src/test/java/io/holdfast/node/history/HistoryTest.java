@@ -24,12 +24,12 @@ import io.holdfast.node.api.Recoverability;
 import io.holdfast.node.api.Sizes;
 import io.holdfast.node.api.StatusView;
 import io.holdfast.node.client.ApiJson;
-import io.holdfast.node.console.dr.Asked;
+import io.holdfast.node.console.dr.AnswerOrError;
 import io.holdfast.node.console.dr.StoragePage;
-import io.holdfast.node.init.Seal;
+import io.holdfast.node.init.SealingKey;
 import io.holdfast.node.jobs.JobPlanner;
-import io.holdfast.node.jobs.Scheduler;
-import io.holdfast.node.state.RecordView;
+import io.holdfast.node.jobs.JobScheduler;
+import io.holdfast.node.state.StateQueries;
 import io.holdfast.node.state.TestCluster;
 import io.holdfast.replication.state.ClusterState;
 import io.holdfast.replication.state.JobRecord;
@@ -75,7 +75,7 @@ class HistoryTest {
     private final InstantSource clock = () -> Instant.ofEpochMilli(cluster.now() / 1000);
     private Database local;
     private Database dr;
-    private Chronicle leader = newLeader();
+    private HistoryWriter leader = newLeader();
     private long used;
     private Site silentSite = Site.WITNESS;
 
@@ -144,8 +144,8 @@ class HistoryTest {
         return List.of(new StatusView.Store("local", TestCluster.STORAGE, true, used, 0, 10_000));
     }
 
-    private Chronicle newLeader() {
-        return new Chronicle(() -> cluster.state(), this::at, this::stores, clock);
+    private HistoryWriter newLeader() {
+        return new HistoryWriter(() -> cluster.state(), this::at, this::stores, clock);
     }
 
     private HistoryService node(Site site) {
@@ -256,7 +256,7 @@ class HistoryTest {
         assertThat(crit(Site.DR).last24h().missed()).isOne();
         assertThat(crit(Site.DR).trouble()).contains("was missed");
 
-        UUID id = Scheduler.jobId(CRIT, Instant.parse("2023-11-17T02:00:00Z").toEpochMilli());
+        UUID id = JobScheduler.jobId(CRIT, Instant.parse("2023-11-17T02:00:00Z").toEpochMilli());
         cluster.complete(
                 cluster.open(
                         JobPlanner.backup(
@@ -268,7 +268,7 @@ class HistoryTest {
                         CRIT,
                         "full"));
         cluster.set(TestCluster.NIGHTLY, Map.of("cron", "0 * * * *"));
-        new Chronicle(() -> cluster.reread().state(), this::at, this::stores, clock).round();
+        new HistoryWriter(() -> cluster.reread().state(), this::at, this::stores, clock).round();
 
         assertThat(crit(Site.DR).strip()).isEqualTo("nmml");
         assertThat(crit(Site.DR).total().missed())
@@ -356,10 +356,10 @@ class HistoryTest {
         }
     }
 
-    private final Seal seal = Seal.random(new SecureRandom());
+    private final SealingKey seal = SealingKey.random(new SecureRandom());
 
     private FeedApi.Page feed(String cursor, Long system) {
-        return new OwnerFeed(() -> cluster.state(), this::at, seal, clock)
+        return new PortalJobFeed(() -> cluster.state(), this::at, seal, clock)
                 .runs(new FeedApi.Ask(cursor, system));
     }
 
@@ -375,7 +375,7 @@ class HistoryTest {
         own(CRIT);
         JobRecord backup = backUp(1);
         cluster.complete(cluster.backup(TestCluster.NONCRIT, 2));
-        RecordView.Client other = cluster.lookup().client("noncrit");
+        StateQueries.Client other = cluster.lookup().client("noncrit");
         for (boolean dryRun : List.of(true, false)) {
             cluster.end(
                     cluster.open(
@@ -398,7 +398,7 @@ class HistoryTest {
         }
         leader.round();
         FeedApi.Page first = feed("", null);
-        long crit = OwnerFeed.opaque(seal, CRIT);
+        long crit = PortalJobFeed.opaque(seal, CRIT);
         assertThat(Set.copyOf(first.runs()))
                 .extracting(
                         FeedApi.Run::system,
@@ -411,7 +411,7 @@ class HistoryTest {
         assertThat(ApiJson.print(first))
                 .doesNotContain(
                         "crit", "finance", "/data", CRIT.toString(), backup.id().toString());
-        long noncrit = OwnerFeed.opaque(seal, TestCluster.NONCRIT);
+        long noncrit = PortalJobFeed.opaque(seal, TestCluster.NONCRIT);
         assertThat(feed("", noncrit).runs()).isEmpty();
 
         own(TestCluster.NONCRIT);
@@ -478,7 +478,8 @@ class HistoryTest {
                         null,
                         null,
                         null,
-                        new Asked<>(node(Site.LOCAL).history(HistoryApi.Period.MONTH), null));
+                        new AnswerOrError<>(
+                                node(Site.LOCAL).history(HistoryApi.Period.MONTH), null));
         assertThat(page.savings("local")).contains(Sizes.of(size), Sizes.of(size / 2), "2.0 to 1");
         assertThat(page.savings("dr")).contains("not known");
     }
@@ -486,9 +487,11 @@ class HistoryTest {
     @Test
     void aRefusedRestoreDoesNotCountAsFailed() throws Exception {
         JobRecord backup = backUp(1);
-        assertThat(Runs.outcome(failedRestore(backup, 2, "/x is not empty; nothing was restored")))
+        assertThat(
+                        HistoryRunExtractor.outcome(
+                                failedRestore(backup, 2, "/x is not empty; nothing was restored")))
                 .isEmpty();
-        assertThat(Runs.outcome(failedRestore(backup, 3, "A chunk is damaged")))
+        assertThat(HistoryRunExtractor.outcome(failedRestore(backup, 3, "A chunk is damaged")))
                 .get()
                 .hasToString("RESTORE_FAILED");
     }

@@ -5,15 +5,15 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.holdfast.catalog.CatalogFilter;
 import io.holdfast.chunk.ChunkId;
 import io.holdfast.chunk.folder.StoreReader;
-import io.holdfast.node.cli.Findings;
+import io.holdfast.node.cli.RecoveryReport;
 import io.holdfast.node.cli.TestFindings;
 import io.holdfast.node.state.RealSites;
 import io.holdfast.node.state.RealSites.Piece;
 import io.holdfast.node.state.TestCluster;
 import io.holdfast.replication.state.ClusterState;
-import io.holdfast.replication.state.Command;
-import io.holdfast.replication.state.Expiry;
+import io.holdfast.replication.state.ExpiredPiece;
 import io.holdfast.replication.state.JobState;
+import io.holdfast.replication.state.StateCommand;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
@@ -27,11 +27,11 @@ import org.junit.jupiter.api.io.TempDir;
 class CatalogRebuildTest {
     @TempDir Path temp;
 
-    private static List<Command.Expiring> unlisted(Piece piece) {
+    private static List<StateCommand.Expiring> unlisted(Piece piece) {
         ChunkId header = piece.row().header();
         return List.of(
-                new Command.Expiring(
-                        Expiry.ofUnlisted(header),
+                new StateCommand.Expiring(
+                        ExpiredPiece.ofUnlisted(header),
                         header,
                         TestCluster.CRIT,
                         Optional.empty(),
@@ -46,15 +46,15 @@ class CatalogRebuildTest {
             Piece ending = sites.ofNoJob(TestCluster.CRIT, 2);
             sites.local.stores(twin, backup, ending).store().close();
             sites.cluster
-                    .apply(new Command.Expire(unlisted(twin), "ada"))
+                    .apply(new StateCommand.Expire(unlisted(twin), "ada"))
                     .apply(
-                            new Command.EndLater(
+                            new StateCommand.EndLater(
                                     unlisted(ending),
                                     Optional.empty(),
                                     Long.MAX_VALUE,
                                     "ada",
                                     "left"));
-            Findings findings = TestFindings.unheard();
+            RecoveryReport findings = TestFindings.unheard();
 
             try (StoreReader store = new StoreReader(sites.local.folder())) {
                 new CatalogRebuild(store, "l1", sites.cluster.state(), findings)
@@ -74,7 +74,7 @@ class CatalogRebuildTest {
 
     private static boolean isFitToMerge(RealSites sites) throws Exception {
         try (StoreReader store = new StoreReader(sites.local.folder())) {
-            Findings findings = TestFindings.unheard();
+            RecoveryReport findings = TestFindings.unheard();
             CatalogRebuild rebuild =
                     new CatalogRebuild(store, "l1", sites.cluster.state(), findings);
             rebuild.into(sites.local.catalog(), _ -> true, _ -> true);
@@ -105,7 +105,7 @@ class CatalogRebuildTest {
             Piece his = sites.completed(1);
             keepsHollow(sites, his);
             var ended =
-                    new Command.Expiring(
+                    new StateCommand.Expiring(
                             his.row().piece(),
                             his.row().header(),
                             TestCluster.CRIT,
@@ -114,13 +114,13 @@ class CatalogRebuildTest {
             sites.cluster
                     .apply(sites.cluster.revocation(TestCluster.CRIT))
                     .apply(
-                            new Command.EndLater(
+                            new StateCommand.EndLater(
                                     List.of(ended),
                                     Optional.empty(),
                                     Long.MAX_VALUE,
                                     "ada",
                                     "stolen"));
-            Findings findings = TestFindings.unheard();
+            RecoveryReport findings = TestFindings.unheard();
 
             try (StoreReader store = new StoreReader(sites.local.folder())) {
                 new CatalogRebuild(store, "l1", sites.cluster.state(), findings)
@@ -157,7 +157,7 @@ class CatalogRebuildTest {
             Piece first = sites.ofNoJob(TestCluster.CRIT, 1);
             Piece other = sites.ofNoJob(TestCluster.CRIT, 2);
             sites.local.stores(first, sites.ofNoJob(TestCluster.CRIT, 1), other).store().close();
-            Findings findings = TestFindings.unheard();
+            RecoveryReport findings = TestFindings.unheard();
 
             try (StoreReader store = new StoreReader(sites.local.folder())) {
                 new CatalogRebuild(store, "l1", sites.cluster.state(), findings)
@@ -181,7 +181,7 @@ class CatalogRebuildTest {
     void aClientWhoseTimeIsOverGetsItsRowsAndIsNamed() throws Exception {
         try (RealSites sites = new RealSites(temp)) {
             sites.local.stores(sites.ofNoJob(TestCluster.CRIT, 1)).store().close();
-            Findings findings = TestFindings.unheard();
+            RecoveryReport findings = TestFindings.unheard();
 
             try (StoreReader store = new StoreReader(sites.local.folder())) {
                 var rebuild = new CatalogRebuild(store, "l1", sites.cluster.state(), findings);

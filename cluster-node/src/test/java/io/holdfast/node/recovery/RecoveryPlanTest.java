@@ -5,8 +5,8 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.holdfast.node.state.TestCluster;
 import io.holdfast.replication.ship.ShipReport;
-import io.holdfast.replication.site.MachineReport;
-import io.holdfast.replication.site.SiteDescription;
+import io.holdfast.replication.site.HostHealthReport;
+import io.holdfast.replication.site.NodeDescription;
 import io.holdfast.standard.Epoch;
 import io.holdfast.standard.Mbr;
 import io.holdfast.standard.NodeAddress;
@@ -36,9 +36,9 @@ class RecoveryPlanTest {
                                                     Set.of("backup-server")))
                                     .toList());
 
-    private static SiteDescription says(
+    private static NodeDescription says(
             String node, String role, boolean leader, Optional<Epoch> epoch, Epoch promise) {
-        return new SiteDescription(
+        return new NodeDescription(
                 node,
                 new UUID(0, 0),
                 MBR.siteOf(node).orElseThrow(),
@@ -56,15 +56,15 @@ class RecoveryPlanTest {
                 0,
                 "",
                 ShipReport.NONE,
-                MachineReport.NONE,
+                HostHealthReport.NONE,
                 1);
     }
 
-    private static SiteDescription says(String node, String role, boolean leader) {
+    private static NodeDescription says(String node, String role, boolean leader) {
         return says(node, role, leader, Optional.of(TestCluster.FIRST), TestCluster.FIRST);
     }
 
-    private static String plan(Set<String> lost, SiteDescription... answers) {
+    private static String plan(Set<String> lost, NodeDescription... answers) {
         RecoveryPlan plan = RecoveryPlan.of(MBR, "l1", List.of(answers), lost);
         return plan.way() + plan.with().map(node -> " " + node.node()).orElse("");
     }

@@ -1,34 +1,34 @@
 package io.holdfast.node.recovery;
 
+import io.holdfast.chunk.ChunkSealer;
 import io.holdfast.chunk.ClientKeys;
 import io.holdfast.chunk.FileAttributes;
 import io.holdfast.chunk.ManifestEntry;
 import io.holdfast.chunk.ManifestWriter;
 import io.holdfast.chunk.PieceHeader;
 import io.holdfast.chunk.Reference;
-import io.holdfast.chunk.Sealer;
 import io.holdfast.chunk.Timestamp;
 import io.holdfast.chunk.folder.FolderChunkStore;
 import io.holdfast.node.cli.HoldfastCommand;
 import io.holdfast.node.config.MbrBoot;
 import io.holdfast.node.config.NodeConfig;
-import io.holdfast.node.config.OwnStore;
+import io.holdfast.node.config.NodeStoreBinding;
 import io.holdfast.node.init.ClusterInit;
 import io.holdfast.node.init.DomainSecret;
-import io.holdfast.node.init.SeedFile;
+import io.holdfast.node.init.ResourceSeedFile;
 import io.holdfast.node.jobs.JobPlanner;
-import io.holdfast.node.state.RecordView;
-import io.holdfast.node.stores.RecordCopier;
-import io.holdfast.replication.state.Applied;
+import io.holdfast.node.state.StateQueries;
+import io.holdfast.node.stores.StateBackupWriter;
+import io.holdfast.replication.state.ApplyResult;
 import io.holdfast.replication.state.ClusterState;
-import io.holdfast.replication.state.Command;
-import io.holdfast.replication.state.Entry;
+import io.holdfast.replication.state.CommandEntry;
+import io.holdfast.replication.state.CommandReply;
 import io.holdfast.replication.state.JobRecord;
 import io.holdfast.replication.state.JobState;
 import io.holdfast.replication.state.JobTotals;
-import io.holdfast.replication.state.References;
-import io.holdfast.replication.state.Reply;
-import io.holdfast.replication.state.Tail;
+import io.holdfast.replication.state.LogTail;
+import io.holdfast.replication.state.ReferentialIntegrity;
+import io.holdfast.replication.state.StateCommand;
 import io.holdfast.standard.ClientResource;
 import io.holdfast.standard.DomainKeyResource;
 import io.holdfast.standard.Endpoint;
@@ -100,12 +100,12 @@ public final class StoredCluster implements AutoCloseable {
         }
         mbr = cluster.resolve("mbr.json");
         node = NodeConfig.load(cluster.resolve("nodes/l1/node.yml"));
-        store = new OwnStore(node).folder();
+        store = new NodeStoreBinding(node).folder();
         first = MbrBoot.read(mbr);
-        apply(Command.EpochChange.first(first.epoch(), first.lineage(), "init"));
-        apply(new Command.PutMbr(first));
-        References.inOrder(SeedFile.read(cluster.resolve("resources.json")))
-                .forEach(r -> apply(new Command.PutResource(r, Command.NEW)));
+        apply(StateCommand.EpochChange.first(first.epoch(), first.lineage(), "init"));
+        apply(new StateCommand.PutMbr(first));
+        ReferentialIntegrity.inOrder(ResourceSeedFile.read(cluster.resolve("resources.json")))
+                .forEach(r -> apply(new StateCommand.PutResource(r, StateCommand.NEW)));
         key = DomainKeyResource.of(state.resources(Resource.Type.DOMAIN_KEY).getFirst().resource());
         domain = DomainSecret.open(key, PASSPHRASE.toCharArray());
         frames = FolderChunkStore.open(store, FolderChunkStore.Options.DEFAULT);
@@ -136,16 +136,16 @@ public final class StoredCluster implements AutoCloseable {
         return new Said(exit, out.toString(), err.toString());
     }
 
-    void apply(Command command) {
-        Applied applied =
+    void apply(StateCommand command) {
+        ApplyResult applied =
                 state.apply(
-                        new Entry(
+                        new CommandEntry(
                                 UUID.randomUUID(),
                                 first.epoch(),
                                 System.currentTimeMillis() * 1_000,
                                 command),
                         ++index);
-        if (applied.reply() instanceof Reply.Refused refused) {
+        if (applied.reply() instanceof CommandReply.Refused refused) {
             throw new IllegalStateException(refused.message());
         }
         state = applied.state();
@@ -154,7 +154,7 @@ public final class StoredCluster implements AutoCloseable {
     ClientKeys client(String name) {
         UUID id = UUID.randomUUID();
         apply(
-                new Command.PutResource(
+                new StateCommand.PutResource(
                         new ClientResource(
                                         name,
                                         Endpoint.of(name + ".example", 3456),
@@ -166,17 +166,17 @@ public final class StoredCluster implements AutoCloseable {
                                         ClusterInit.GROUP,
                                         Optional.empty())
                                 .toResource(id),
-                        Command.NEW));
+                        StateCommand.NEW));
         return ClientKeys.create(
                 key.domain(), id, domain.secret(), domain.recoveryKey().publicKey(), random);
     }
 
     /** Begins a backup in the record. */
     JobRecord open(ClientKeys client) {
-        RecordView lookup = RecordView.in(state);
+        StateQueries lookup = StateQueries.in(state);
         UUID id = Uuid7.of(System.currentTimeMillis(), random);
         apply(
-                new Command.JobOpened(
+                new StateCommand.JobOpened(
                         JobPlanner.backup(
                                 lookup,
                                 lookup.client(client.client()).orElseThrow(),
@@ -195,7 +195,7 @@ public final class StoredCluster implements AutoCloseable {
 
     /** The same, with files that name their one chunk so many times. */
     PieceHeader commit(JobRecord job, ClientKeys client, int files, int times) throws IOException {
-        try (Sealer sealer = new Sealer(client)) {
+        try (ChunkSealer sealer = new ChunkSealer(client)) {
             ManifestWriter manifest =
                     new ManifestWriter((plain, children) -> put(sealer.node(plain, children)));
             List<ManifestEntry> folders = new ArrayList<>();
@@ -222,7 +222,7 @@ public final class StoredCluster implements AutoCloseable {
             PieceHeader header =
                     PieceHeader.seal(
                             JobPlanner.row(
-                                    RecordView.in(state),
+                                    StateQueries.in(state),
                                     job,
                                     (long) files * Long.BYTES,
                                     Map.of("files", Integer.toString(files))),
@@ -240,7 +240,7 @@ public final class StoredCluster implements AutoCloseable {
         return Long.toString(10_000_000_000L + number).getBytes(StandardCharsets.US_ASCII);
     }
 
-    private Reference put(Sealer.Sealed sealed) throws IOException {
+    private Reference put(ChunkSealer.Sealed sealed) throws IOException {
         frames.append(session, sealed.frame(), 0, sealed.frame().length);
         return sealed.reference();
     }
@@ -248,7 +248,7 @@ public final class StoredCluster implements AutoCloseable {
     /** Ends its job in the record. */
     void end(PieceHeader piece) {
         apply(
-                new Command.JobEnded(
+                new StateCommand.JobEnded(
                         piece.job(),
                         JobState.COMPLETE,
                         Optional.of(piece.record()),
@@ -258,13 +258,13 @@ public final class StoredCluster implements AutoCloseable {
                         Optional.empty()));
     }
 
-    Tail tail() {
-        return Tail.of(first.lineage(), 1, index, state, List.of());
+    LogTail tail() {
+        return LogTail.of(first.lineage(), 1, index, state, List.of());
     }
 
     /** Copies the record when it is closed. */
-    RecordCopier copier() throws IOException {
-        return new RecordCopier(node, this::tail, first::epoch, InstantSource.system());
+    StateBackupWriter copier() throws IOException {
+        return new StateBackupWriter(node, this::tail, first::epoch, InstantSource.system());
     }
 
     @Override

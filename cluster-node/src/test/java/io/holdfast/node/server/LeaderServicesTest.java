@@ -3,13 +3,13 @@ package io.holdfast.node.server;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.holdfast.modeswitch.SiteAck;
-import io.holdfast.modeswitch.SiteAckBook;
-import io.holdfast.node.site.Membership;
+import io.holdfast.modeswitch.SiteAckTracker;
+import io.holdfast.node.site.RaftMembership;
 import io.holdfast.node.state.TestCluster;
-import io.holdfast.replication.raft.Member;
+import io.holdfast.replication.raft.RaftMember;
 import io.holdfast.replication.ship.ShipReport;
-import io.holdfast.replication.site.MachineReport;
-import io.holdfast.replication.site.SiteDescription;
+import io.holdfast.replication.site.HostHealthReport;
+import io.holdfast.replication.site.NodeDescription;
 import io.holdfast.standard.Epoch;
 import io.holdfast.standard.Mbr;
 import io.holdfast.standard.NodeAddress;
@@ -55,7 +55,7 @@ class LeaderServicesTest {
                 .toList();
     }
 
-    private static void enter(SiteAckBook book, String... nodes) {
+    private static void enter(SiteAckTracker book, String... nodes) {
         for (String node : nodes) {
             UUID storage =
                     UUID.nameUUIDFromBytes(node.getBytes(java.nio.charset.StandardCharsets.UTF_8));
@@ -66,15 +66,15 @@ class LeaderServicesTest {
     /** Otherwise the own site, promoted again from two of its logs, might lack a protected entry. */
     @Test
     void protectedNeedsAnotherMemberOfTheOwnSite() {
-        SiteAckBook book = LeaderServices.book(six(), Site.LOCAL, "l1", LINEAGE, FIRST);
+        SiteAckTracker book = LeaderServices.book(six(), Site.LOCAL, "l1", LINEAGE, FIRST);
         enter(book, "d1", "d2", "d3");
         assertThat(book.protectedIndex()).isEqualTo(-1);
         enter(book, "l3");
         assertThat(book.protectedIndex()).isEqualTo(9);
     }
 
-    private static SiteDescription standby(String node, Site site) {
-        return new SiteDescription(
+    private static NodeDescription standby(String node, Site site) {
+        return new NodeDescription(
                 node,
                 UUID.randomUUID(),
                 site,
@@ -92,27 +92,27 @@ class LeaderServicesTest {
                 0,
                 "test",
                 ShipReport.NONE,
-                MachineReport.NONE,
+                HostHealthReport.NONE,
                 1);
     }
 
-    private static Member adopted(Mbr mbr, List<Member> now, String node) {
+    private static RaftMember adopted(Mbr mbr, List<RaftMember> now, String node) {
         NodeAddress address = mbr.node(node).orElseThrow();
         Site of = mbr.siteOf(node).orElseThrow();
-        return Membership.layout(mbr, Site.LOCAL, now, address, standby(node, of));
+        return RaftMembership.layout(mbr, Site.LOCAL, now, address, standby(node, of));
     }
 
     /** Two and two voters would leave local without a majority of its own when DR is lost. */
     @Test
     void thePassiveSiteVotesOnlyBesideAMajorityOfTheActiveOne() {
         Mbr mbr = six();
-        List<Member> now = new ArrayList<>();
+        List<RaftMember> now = new ArrayList<>();
         now.add(adopted(mbr, now, "l1"));
         assertThat(adopted(mbr, now, "d1").voter()).as("1+1").isFalse();
         now.add(adopted(mbr, now, "l2"));
         now.add(adopted(mbr, now, "d1"));
         now.add(adopted(mbr, now, "d2"));
-        assertThat(now).extracting(Member::voter).containsExactly(true, true, true, false);
+        assertThat(now).extracting(RaftMember::voter).containsExactly(true, true, true, false);
         now.add(adopted(mbr, now, "l3"));
         assertThat(adopted(mbr, now, "d2").voter()).as("the listener may vote now").isTrue();
         now.set(3, adopted(mbr, now, "d2"));
@@ -122,7 +122,7 @@ class LeaderServicesTest {
 
     @Test
     void aSiteOfOneMemberNeedsTheOtherSiteOnly() {
-        SiteAckBook book = LeaderServices.book(TestCluster.mbr(), Site.DR, "d1", LINEAGE, FIRST);
+        SiteAckTracker book = LeaderServices.book(TestCluster.mbr(), Site.DR, "d1", LINEAGE, FIRST);
         enter(book, "l1");
         assertThat(book.protectedIndex()).isEqualTo(9);
     }

@@ -14,11 +14,11 @@ import io.holdfast.agent.proto.v1.TicketBody;
 import io.holdfast.node.RoleTable;
 import io.holdfast.replication.proto.site.v1.SiteGrpc;
 import io.holdfast.standard.Endpoint;
-import io.holdfast.transport.auth.Tickets;
+import io.holdfast.transport.auth.JobTickets;
 import io.holdfast.transport.tls.PeerIdentity;
 import io.holdfast.transport.tls.TlsMaterial;
-import io.holdfast.transport.wire.Errors;
-import io.holdfast.transport.wire.Wire;
+import io.holdfast.transport.wire.RpcErrors;
+import io.holdfast.transport.wire.WireCodec;
 import java.nio.file.Path;
 import java.time.InstantSource;
 import java.util.ArrayList;
@@ -99,7 +99,7 @@ class RolesTest {
         return OpenSessionRequest.newBuilder()
                 .setContext(cluster.context)
                 .setPurpose(purpose)
-                .setJob(Wire.bytes(new UUID(1, 1)))
+                .setJob(WireCodec.bytes(new UUID(1, 1)))
                 .setIdentifier(
                         "%s:%d?%s:IP:%s,dedupe?/mtree/backup/x"
                                 .formatted(
@@ -158,19 +158,19 @@ class RolesTest {
                         .setCluster(cluster.context.getCluster())
                         .setEpoch(cluster.context.getEpoch())
                         .setStorage("l1")
-                        .setEndMicros(Tickets.endMicros(InstantSource.system()))
+                        .setEndMicros(JobTickets.endMicros(InstantSource.system()))
                         .setJob(open.getJob())
-                        .setClient(Wire.bytes(new UUID(1, 2)))
+                        .setClient(WireCodec.bytes(new UUID(1, 2)))
                         .setAgent(who)
                         .setPurpose(open.getPurpose())
-                        .setDomain(Wire.bytes(new UUID(1, 3)))
-                        .setPiece(Wire.bytes(new UUID(1, 4)))
+                        .setDomain(WireCodec.bytes(new UUID(1, 3)))
+                        .setPiece(WireCodec.bytes(new UUID(1, 4)))
                         .setMaxBytes(1)
                         .build();
         return ServedCluster.Call.of(
                 request.method(),
                 open.toBuilder()
-                        .setTicket(Tickets.sign(body, cluster.pki.of(PeerIdentity.NODE, "l1")))
+                        .setTicket(JobTickets.sign(body, cluster.pki.of(PeerIdentity.NODE, "l1")))
                         .build());
     }
 
@@ -233,7 +233,7 @@ class RolesTest {
 
     private static Outcome outcome(Status status, Metadata trailers)
             throws InvalidProtocolBufferException {
-        byte[] detail = trailers.get(Errors.DETAIL);
+        byte[] detail = trailers.get(RpcErrors.DETAIL);
         if (detail != null) {
             return switch (ErrorDetail.parseFrom(detail).getCode()) {
                 case UNAUTHORIZED, REHEARSAL -> Outcome.REFUSED;

@@ -18,8 +18,8 @@ import io.holdfast.agent.proto.v1.RequestContext;
 import io.holdfast.agent.service.AgentServer;
 import io.holdfast.catalog.proto.v1.CatalogGrpc;
 import io.holdfast.chunk.ClientKeys;
-import io.holdfast.common.AlarmKeeper;
-import io.holdfast.common.Alarms;
+import io.holdfast.common.SecurityAlarmLog;
+import io.holdfast.common.SecurityAlarms;
 import io.holdfast.node.config.NodeConfig;
 import io.holdfast.node.init.ClusterInit;
 import io.holdfast.node.init.ClusterPlan;
@@ -30,10 +30,10 @@ import io.holdfast.standard.Epoch;
 import io.holdfast.standard.Mbr;
 import io.holdfast.standard.Site;
 import io.holdfast.transport.auth.CertificateAuthority;
-import io.holdfast.transport.pki.Credentials;
+import io.holdfast.transport.pki.MemberCredentials;
 import io.holdfast.transport.tls.PeerIdentity;
 import io.holdfast.transport.tls.TlsMaterial;
-import io.holdfast.transport.wire.Wire;
+import io.holdfast.transport.wire.WireCodec;
 import java.io.IOException;
 import java.net.URI;
 import java.nio.file.FileSystem;
@@ -93,7 +93,7 @@ public final class ServedCluster implements AutoCloseable {
                                 "ada",
                                 "correct horse".toCharArray());
         pki = new TestPki(mbr.cluster());
-        context = Wire.context(mbr.cluster(), new Epoch(1, Site.LOCAL));
+        context = WireCodec.context(mbr.cluster(), new Epoch(1, Site.LOCAL));
         Path home = folder.resolve("c/nodes/l1");
         save(pki.of(PeerIdentity.NODE, "l1"), home.resolve("identity"));
         save(pki.of(PeerIdentity.STORAGE, "l1"), home.resolve("storage-identity"));
@@ -130,7 +130,7 @@ public final class ServedCluster implements AutoCloseable {
         for (String file : List.of("ca.pem", "cert.pem", "key.pem")) {
             Files.deleteIfExists(folder.resolve(file));
         }
-        new Credentials(tls.root(), tls.chain(), tls.key()).save(folder);
+        new MemberCredentials(tls.root(), tls.chain(), tls.key()).save(folder);
     }
 
     /** Where gRPC is served: by the agent, and by the node for sites, storage and catalog. */
@@ -145,8 +145,10 @@ public final class ServedCluster implements AutoCloseable {
     /** How often the node has named a client for a call that was not for it. */
     long alarmsOfClients() {
         return node.alarms().stream()
-                .filter(a -> a.subject().startsWith("client ") && a.kind().equals(Alarms.REQUEST))
-                .mapToLong(AlarmKeeper.Alarm::count)
+                .filter(a ->
+                        a.subject().startsWith("client ")
+                                && a.kind().equals(SecurityAlarms.REQUEST))
+                .mapToLong(SecurityAlarmLog.Alarm::count)
                 .sum();
     }
 

@@ -15,12 +15,12 @@ public final class SignedVerdicts {
     /** One that is signed now. */
     public static Resource of(OwnerApi.Judgement judgement, Identity signer) {
         byte[] body = ApiJson.print(judgement).getBytes(StandardCharsets.UTF_8);
-        return Verdicts.resource(
+        return RestoreTestVerdicts.resource(
                 judgement,
                 SignedRequest.sign(
                         signer,
                         "POST",
-                        Verdicts.PATH,
+                        RestoreTestVerdicts.PATH,
                         body,
                         Instant.now(),
                         judgement.test().job()));

@@ -56,7 +56,7 @@ public interface ChunkStore extends AutoCloseable {
      *
      * @param session whose pins the frames get
      */
-    ClientView.Frames frames(UUID session);
+    ClientFrameScope.Frames frames(UUID session);
 
     /**
      * As {@link #frames}; and where the store knows another one with the same frames, what turns out to be
@@ -65,7 +65,7 @@ public interface ChunkStore extends AutoCloseable {
      *
      * @param budget pays for fetched frames that the store did not have
      */
-    default ClientView.Frames mendedFrames(UUID session, Mender.Budget budget) {
+    default ClientFrameScope.Frames mendedFrames(UUID session, FrameRepairer.Budget budget) {
         return frames(session);
     }
 
@@ -97,12 +97,12 @@ public interface ChunkStore extends AutoCloseable {
     /**
      * Walks the durable frames after {@code from} in append order, at most {@code maxFrames} of them;
      * each is given with the position just after it. Frames whose bytes are damaged are given too,
-     * as {@link Tailed#damage()}.
+     * as {@link TailEntry#damage()}.
      */
-    List<Tailed> tail(LogPosition from, int maxFrames) throws IOException;
+    List<TailEntry> tail(LogPosition from, int maxFrames) throws IOException;
 
     /** One entry of {@link #tail}: headers only; read the bytes with {@link #read}. */
-    record Tailed(
+    record TailEntry(
             ChunkId id,
             FrameKind kind,
             int frameBytes,
@@ -113,39 +113,39 @@ public interface ChunkStore extends AutoCloseable {
      * How much {@link #tail} gives between two positions. Whoever shows how far something is asks for this
      * again and again, also while millions of frames are left.
      */
-    default Stretch stretch(LogPosition from, LogPosition to) throws IOException {
+    default LogRange stretch(LogPosition from, LogPosition to) throws IOException {
         long frames = 0;
         long bytes = 0;
-        for (Tailed frame : tail(from, Integer.MAX_VALUE)) {
+        for (TailEntry frame : tail(from, Integer.MAX_VALUE)) {
             if (frame.after().compareTo(to) <= 0) {
                 frames++;
                 bytes += frame.frameBytes();
             }
         }
-        return new Stretch(frames, bytes);
+        return new LogRange(frames, bytes);
     }
 
     /** Frames of a part of the log, and their bytes. */
-    record Stretch(long frames, long bytes) {}
+    record LogRange(long frames, long bytes) {}
 
     /** Ids, kinds and sizes of all durable frames; for diffing two stores. Order is that of the log. */
-    default List<Tailed> inventory() throws IOException {
+    default List<TailEntry> inventory() throws IOException {
         return tail(LogPosition.START, Integer.MAX_VALUE);
     }
 
     /** The PIECE frames among {@link #inventory}: enough to rebuild a catalog from the store alone. */
-    default List<Tailed> pieces() throws IOException {
+    default List<TailEntry> pieces() throws IOException {
         return inventory().stream().filter(t -> t.kind() == FrameKind.PIECE).toList();
     }
 
     /** The first {@code most} of {@link #pieces} after a position. */
-    default List<Tailed> pieces(LogPosition from, int most) throws IOException {
+    default List<TailEntry> pieces(LogPosition from, int most) throws IOException {
         return pieces().stream().filter(t -> t.after().compareTo(from) > 0).limit(most).toList();
     }
 
     /** The pool that it belongs to, as it is at any time. */
-    default Pooling pooling() {
-        return Pooling.NONE;
+    default PoolMembership pooling() {
+        return PoolMembership.NONE;
     }
 
     /** What the store holds now. */

@@ -1,6 +1,6 @@
 package io.holdfast.chunk;
 
-import io.holdfast.chunk.ChunkStore.Tailed;
+import io.holdfast.chunk.ChunkStore.TailEntry;
 import java.util.ArrayList;
 import java.util.HashSet;
 import java.util.List;
@@ -14,7 +14,7 @@ import java.util.Set;
  * @param bytes sum of their frame bytes
  * @param damaged frames that the target lacks and the source has only in a damaged form
  */
-public record DeltaPlan(List<Tailed> frames, long bytes, List<Tailed> damaged) {
+public record DeltaPlan(List<TailEntry> frames, long bytes, List<TailEntry> damaged) {
     /** Copies the lists. */
     public DeltaPlan {
         frames = List.copyOf(frames);
@@ -22,23 +22,23 @@ public record DeltaPlan(List<Tailed> frames, long bytes, List<Tailed> damaged) {
     }
 
     /** The plan from {@code source} to {@code target}. Damaged frames count as not held. */
-    public static DeltaPlan of(List<Tailed> source, List<Tailed> target) {
+    public static DeltaPlan of(List<TailEntry> source, List<TailEntry> target) {
         Set<ChunkId> done = new HashSet<>(2 * target.size());
-        for (Tailed held : target) {
+        for (TailEntry held : target) {
             if (held.damage().isEmpty()) {
                 done.add(held.id());
             }
         }
-        List<Tailed> frames = new ArrayList<>();
+        List<TailEntry> frames = new ArrayList<>();
         long bytes = 0;
-        for (Tailed candidate : source) {
+        for (TailEntry candidate : source) {
             if (candidate.damage().isEmpty() && done.add(candidate.id())) {
                 frames.add(candidate);
                 bytes += candidate.frameBytes();
             }
         }
-        List<Tailed> damaged = new ArrayList<>();
-        for (Tailed candidate : source) {
+        List<TailEntry> damaged = new ArrayList<>();
+        for (TailEntry candidate : source) {
             if (candidate.damage().isPresent() && done.add(candidate.id())) {
                 damaged.add(candidate);
             }

@@ -28,7 +28,7 @@ import java.util.UUID;
  *                  before it as associated data; of a PIECE a clear PieceBody (manifest.proto)
  * </pre>
  *
- * <p>What is inside the seal, and where its key comes from: {@link Sealer}, {@link PieceHeader}.
+ * <p>What is inside the seal, and where its key comes from: {@link ChunkSealer}, {@link PieceHeader}.
  */
 public final class Frame {
     /** Most child ids of one frame. */

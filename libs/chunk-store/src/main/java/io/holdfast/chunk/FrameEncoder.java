@@ -1,13 +1,13 @@
 package io.holdfast.chunk;
 
-import static io.holdfast.chunk.Sealer.RAW;
-import static io.holdfast.chunk.Sealer.STEP_BYTES;
-import static io.holdfast.chunk.Sealer.TAG_BITS;
-import static io.holdfast.chunk.Sealer.ZSTD;
+import static io.holdfast.chunk.ChunkSealer.RAW;
+import static io.holdfast.chunk.ChunkSealer.STEP_BYTES;
+import static io.holdfast.chunk.ChunkSealer.TAG_BITS;
+import static io.holdfast.chunk.ChunkSealer.ZSTD;
 
 import com.github.luben.zstd.Zstd;
 import com.github.luben.zstd.ZstdCompressCtx;
-import io.holdfast.chunk.Sealer.Sealed;
+import io.holdfast.chunk.ChunkSealer.Sealed;
 import java.lang.ref.Cleaner;
 import java.nio.ByteBuffer;
 import java.security.GeneralSecurityException;
@@ -22,7 +22,7 @@ import javax.crypto.spec.GCMParameterSpec;
 import javax.crypto.spec.SecretKeySpec;
 import org.jspecify.annotations.Nullable;
 
-/** Compresses and encrypts chunks into the frames that {@link Sealer} describes. Holds no client secret. Not thread-safe. */
+/** Compresses and encrypts chunks into the frames that {@link ChunkSealer} describes. Holds no client secret. Not thread-safe. */
 public final class FrameEncoder implements AutoCloseable {
     private static final Cleaner CLEANER = Cleaner.create();
 
@@ -36,7 +36,7 @@ public final class FrameEncoder implements AutoCloseable {
     private final MessageDigest sha256 = Frame.sha256();
     private final Compressor compressor = new Compressor();
     private final Cleaner.Cleanable cleanable;
-    private Cipher cipher = Sealer.cipher();
+    private Cipher cipher = ChunkSealer.cipher();
     private byte[] scratch = new byte[0];
     private byte[] lastKey = new byte[0];
 
@@ -86,7 +86,7 @@ public final class FrameEncoder implements AutoCloseable {
                         ByteBuffer.wrap(scratch, 0, sealedBytes));
         if (Arrays.equals(key, lastKey)) {
             // Java's cipher refuses the same key and nonce twice in a row.
-            cipher = Sealer.cipher();
+            cipher = ChunkSealer.cipher();
         }
         encrypt(frame, headerBytes, sealedBytes, key);
         sha256.update(frame);

@@ -40,8 +40,8 @@ import org.jspecify.annotations.Nullable;
 public final class ManifestReader {
     /** Where nodes come from: fetched and opened by the caller. */
     public interface NodeSource {
-        /** What is in a NODE, see {@link Opener}. */
-        Opener.Opened open(Reference node) throws IOException;
+        /** What is in a NODE, see {@link FrameDecoder}. */
+        FrameDecoder.Opened open(Reference node) throws IOException;
     }
 
     /** Says whether there is memory to go on. Any thread asks it. */
@@ -168,7 +168,7 @@ public final class ManifestReader {
 
     /** Reads a NODE and checks its numbers. @throws StoreException.Corrupt when it is none */
     private Read node(Reference id) throws IOException {
-        Opener.Opened opened = source.open(id);
+        FrameDecoder.Opened opened = source.open(id);
         if (opened.kind() != FrameKind.NODE) {
             throw corrupt(id, "it is a " + opened.kind());
         }

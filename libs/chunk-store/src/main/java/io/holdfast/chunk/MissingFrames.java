@@ -7,12 +7,12 @@ import java.util.function.IntPredicate;
 
 /** Looks up the frames that one walk of a manifest needs, and collects those that are missing. Not thread-safe. */
 final class MissingFrames {
-    private final ClientView.Frames frames;
+    private final ClientFrameScope.Frames frames;
     private final IntPredicate visible;
     private final Set<ChunkId> missing = new LinkedHashSet<>();
 
     /** @param visible whether the walk may know the frame of this number; any other counts as missing */
-    MissingFrames(ClientView.Frames frames, IntPredicate visible) {
+    MissingFrames(ClientFrameScope.Frames frames, IntPredicate visible) {
         this.frames = frames;
         this.visible = visible;
     }
@@ -45,11 +45,11 @@ final class MissingFrames {
 
     /** Whether an answer has no room for more ids. */
     boolean isFull() {
-        return missing.size() >= ClosureProof.MAX_MISSING;
+        return missing.size() >= CompletenessProof.MAX_MISSING;
     }
 
     /** The missing frames, as many as an answer has room for. */
     List<ChunkId> list() {
-        return missing.stream().limit(ClosureProof.MAX_MISSING).toList();
+        return missing.stream().limit(CompletenessProof.MAX_MISSING).toList();
     }
 }

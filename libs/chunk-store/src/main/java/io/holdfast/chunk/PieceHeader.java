@@ -144,11 +144,11 @@ public record PieceHeader(
         mac.update(root.bytes());
         mac.update(with(ByteString.EMPTY).body());
         try {
-            Cipher cipher = Sealer.cipher();
+            Cipher cipher = ChunkSealer.cipher();
             cipher.init(
                     mode,
                     new SecretKeySpec(mac.doFinal(), "AES"),
-                    new GCMParameterSpec(Sealer.TAG_BITS, NONCE));
+                    new GCMParameterSpec(ChunkSealer.TAG_BITS, NONCE));
             return cipher.doFinal(in);
         } catch (AEADBadTagException e) {
             return null;
@@ -272,7 +272,7 @@ public record PieceHeader(
                         .setRecovery(recovery)
                         .setRootKey(rootKey);
         record.optional().entrySet().stream()
-                .sorted(Map.Entry.comparingByKey(Utf8.ORDER))
+                .sorted(Map.Entry.comparingByKey(Utf8Order.ORDER))
                 .forEach(field ->
                         body.addOptional(
                                 OptionalField.newBuilder()

@@ -4,7 +4,7 @@ import io.holdfast.standard.FormatException;
 import java.util.Arrays;
 
 /**
- * What it takes to read a chunk: the id of its frame, and the key that opens it. Whoever has a
+ * A chunk reference: the id of its frame, and the key that decrypts it. Whoever has a
  * reference can read the chunk and all below it; whoever has only the id can do no more than ask for
  * sealed bytes. So references travel inside seals alone.
  *

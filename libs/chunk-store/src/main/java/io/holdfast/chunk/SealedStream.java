@@ -32,7 +32,7 @@ public final class SealedStream {
     private static final int SALT_BYTES = 32;
     private static final int BLOCK_BYTES = 64 << 10;
 
-    private final Cipher cipher = Sealer.cipher();
+    private final Cipher cipher = ChunkSealer.cipher();
     private final SecretKeySpec key;
     private long blocks;
 
@@ -62,7 +62,7 @@ public final class SealedStream {
 
     private byte[] nextBlock(int mode, byte[] bytes) throws GeneralSecurityException {
         byte[] nonce = ByteBuffer.allocate(Frame.NONCE_BYTES).putInt(0).putLong(blocks++).array();
-        cipher.init(mode, key, new GCMParameterSpec(Sealer.TAG_BITS, nonce));
+        cipher.init(mode, key, new GCMParameterSpec(ChunkSealer.TAG_BITS, nonce));
         return cipher.doFinal(bytes);
     }
 

@@ -76,8 +76,8 @@ public final class ChunkPipelineBenchmark {
 
     private static void pipeline(String what, byte[] bytes, double memcpy) throws IOException {
         List<int[]> cuts = chunk(bytes);
-        try (Sealer sealer = Samples.sealer();
-                Opener opener = new Opener()) {
+        try (ChunkSealer sealer = Samples.sealer();
+                FrameDecoder decoder = new FrameDecoder()) {
             measure(
                     "fingerprint, " + what,
                     memcpy,
@@ -86,14 +86,14 @@ public final class ChunkPipelineBenchmark {
                             sealer.fingerprint(bytes, cut[0], cut[1]);
                         }
                     });
-            List<Sealer.Sealed> frames = new ArrayList<>();
+            List<ChunkSealer.Sealed> frames = new ArrayList<>();
             measure("seal, " + what, memcpy, () -> seal(sealer, bytes, cuts, frames));
             measure(
                     "open and verify, " + what,
                     memcpy,
                     () -> {
-                        for (Sealer.Sealed frame : frames) {
-                            opener.data(frame.reference(), frame.frame());
+                        for (ChunkSealer.Sealed frame : frames) {
+                            decoder.data(frame.reference(), frame.frame());
                         }
                     });
             measure(
@@ -112,7 +112,7 @@ public final class ChunkPipelineBenchmark {
     }
 
     private static void seal(
-            Sealer sealer, byte[] bytes, List<int[]> cuts, List<Sealer.Sealed> frames) {
+            ChunkSealer sealer, byte[] bytes, List<int[]> cuts, List<ChunkSealer.Sealed> frames) {
         frames.clear();
         for (int[] cut : cuts) {
             frames.add(sealer.data(bytes, cut[0], cut[1]));
@@ -121,7 +121,7 @@ public final class ChunkPipelineBenchmark {
 
     private static void store(Path folder, byte[] bytes) throws IOException {
         List<byte[]> frames = new ArrayList<>();
-        try (Sealer sealer = Samples.sealer()) {
+        try (ChunkSealer sealer = Samples.sealer()) {
             for (int[] cut : chunk(bytes)) {
                 frames.add(sealer.data(bytes, cut[0], cut[1]).frame());
             }

@@ -3,7 +3,7 @@ package io.holdfast.chunk;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import io.holdfast.chunk.ChunkStore.Tailed;
+import io.holdfast.chunk.ChunkStore.TailEntry;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.BitSet;
@@ -25,7 +25,7 @@ import org.junit.jupiter.api.Test;
 /** What every chunk store promises. */
 public abstract class ChunkStoreContractTest {
     protected ChunkStore store;
-    protected Sealer sealer;
+    protected ChunkSealer sealer;
 
     /** An empty store. */
     protected abstract ChunkStore create() throws Exception;
@@ -90,7 +90,7 @@ public abstract class ChunkStoreContractTest {
     void sameIdIsKeptOnce() throws Exception {
         byte[] first = Samples.dataFrame(sealer, 1, 1000);
         byte[] again;
-        try (Sealer other = new Sealer(Samples.keys(new UUID(8, 8), 8))) {
+        try (ChunkSealer other = new ChunkSealer(Samples.keys(new UUID(8, 8), 8))) {
             again = Samples.dataFrame(other, 1, 1000);
         }
         assertThat(again).isEqualTo(first); // another client of the domain
@@ -157,18 +157,18 @@ public abstract class ChunkStoreContractTest {
             append(frame);
         }
         store.sync();
-        List<Tailed> all = store.inventory();
-        assertThat(all).extracting(Tailed::id).isEqualTo(order);
+        List<TailEntry> all = store.inventory();
+        assertThat(all).extracting(TailEntry::id).isEqualTo(order);
         assertThat(all.get(49).after()).isEqualTo(store.durableEnd());
         for (int i = 0; i < 50; i++) {
-            List<Tailed> rest = store.tail(all.get(i).after(), 7);
+            List<TailEntry> rest = store.tail(all.get(i).after(), 7);
             assertThat(rest).isEqualTo(all.subList(i + 1, Math.min(50, i + 8)));
             assertThat(store.stretch(all.get(i).after(), all.get(44).after()))
                     .isEqualTo(
-                            new ChunkStore.Stretch(
+                            new ChunkStore.LogRange(
                                     Math.max(0, 44 - i),
                                     all.subList(Math.min(45, i + 1), 45).stream()
-                                            .mapToLong(Tailed::frameBytes)
+                                            .mapToLong(TailEntry::frameBytes)
                                             .sum()));
         }
         assertThat(store.tail(LogPosition.START, 1)).isEqualTo(all.subList(0, 1));
@@ -198,7 +198,7 @@ public abstract class ChunkStoreContractTest {
         assertThat(store.holdsPiece(Samples.id(piece))).isTrue();
         assertThat(store.holdsPiece(Samples.id(frames.get(3)))).isFalse();
         assertThat(store.commitPiece(Samples.SESSION, piece)).isEmpty();
-        assertThat(store.pieces()).extracting(Tailed::id).containsExactly(Samples.id(piece));
+        assertThat(store.pieces()).extracting(TailEntry::id).containsExactly(Samples.id(piece));
         assertThat(PieceHeader.parse(store.read(Samples.id(piece))))
                 .isEqualTo(PieceHeader.parse(piece));
         assertThat(store.inventory().getLast().id()).isEqualTo(Samples.id(piece));
@@ -225,14 +225,14 @@ public abstract class ChunkStoreContractTest {
     }
 
     private ChunkId node(List<ChunkId> children) throws Exception {
-        Sealer.Sealed node = sealer.node(new byte[] {1}, children);
+        ChunkSealer.Sealed node = sealer.node(new byte[] {1}, children);
         append(node.frame());
         return node.reference().id();
     }
 
     @Test
     void pieceRefusesARootThatIsNoNode() throws Exception {
-        Sealer.Sealed chunk = sealer.data(new byte[10], 0, 10);
+        ChunkSealer.Sealed chunk = sealer.data(new byte[10], 0, 10);
         byte[] data = chunk.frame();
         append(data);
         assertThatThrownBy(() ->
@@ -304,7 +304,7 @@ public abstract class ChunkStoreContractTest {
                 running.add(
                         pool.submit(() -> {
                             UUID session = new UUID(1, thread);
-                            try (Sealer own = Samples.sealer()) {
+                            try (ChunkSealer own = Samples.sealer()) {
                                 for (int i = 0; i < each; i++) {
                                     // Two of three are shared by all threads.
                                     long n = i % 3 == 0 ? thread * 10_000L + i : i;
@@ -348,7 +348,7 @@ public abstract class ChunkStoreContractTest {
         return frames;
     }
 
-    private void send(ClientView view, byte[] frame) throws Exception {
+    private void send(ClientFrameScope view, byte[] frame) throws Exception {
         view.append(frame, 0, frame.length);
         store.sync();
     }
@@ -358,7 +358,8 @@ public abstract class ChunkStoreContractTest {
     void aViewKnowsAFrameThatItSentOnceThatIsDurable() throws Exception {
         List<byte[]> frames = new ArrayList<>(Samples.pieceFrames(7, 1));
         byte[] piece = frames.removeLast();
-        ClientView view = new ClientView(store.frames(OTHER), List.of(), Optional.empty());
+        ClientFrameScope view =
+                new ClientFrameScope(store.frames(OTHER), List.of(), Optional.empty());
         for (byte[] frame : frames) {
             view.append(frame, 0, frame.length);
         }
@@ -374,8 +375,8 @@ public abstract class ChunkStoreContractTest {
     void aViewKnowsItsPiecesAndWhatItSentAndNothingElse() throws Exception {
         List<byte[]> own = committed(5, 20);
         List<byte[]> others = committed(6, 20);
-        ClientView view =
-                new ClientView(
+        ClientFrameScope view =
+                new ClientFrameScope(
                         store.frames(OTHER), List.of(Samples.id(own.getLast())), Optional.empty());
         List<ChunkId> ids = own.stream().map(Samples::id).toList();
         assertThat(view.missing(ids).isEmpty()).isTrue();
@@ -392,14 +393,14 @@ public abstract class ChunkStoreContractTest {
     @Test
     void whatOthersHaveIsNotPinnedByAskingForIt() throws Exception {
         List<ChunkId> foreign = committed(6, 20).stream().map(Samples::id).toList();
-        ClientView.Frames frames =
-                new ClientView.LentOn(store.frames(OTHER)) {
+        ClientFrameScope.Frames frames =
+                new ClientFrameScope.ForwardingFrames(store.frames(OTHER)) {
                     @Override
                     public int number(ChunkId id) {
                         throw new AssertionError("pinned " + id);
                     }
                 };
-        ClientView view = new ClientView(frames, List.of(), Optional.empty());
+        ClientFrameScope view = new ClientFrameScope(frames, List.of(), Optional.empty());
         assertThat(view.add(foreign, of(OTHER)).isEmpty()).isTrue();
         assertThat(view.missing(foreign).cardinality()).isEqualTo(foreign.size());
         assertThatThrownBy(() -> view.read(foreign.getFirst()))
@@ -409,7 +410,8 @@ public abstract class ChunkStoreContractTest {
     @Test
     void aViewCommitsOnlyWhatItSentOrKnew() throws Exception {
         List<byte[]> others = committed(6, 20);
-        ClientView view = new ClientView(store.frames(OTHER), List.of(), Optional.empty());
+        ClientFrameScope view =
+                new ClientFrameScope(store.frames(OTHER), List.of(), Optional.empty());
         byte[] piece = others.getLast();
         // All of it is in the store, and none of it is told.
         assertThat(view.commit(piece)).containsExactly(PieceHeader.parse(piece).root());
@@ -431,8 +433,8 @@ public abstract class ChunkStoreContractTest {
         byte[] piece = committed(5, 3).getLast();
         ChunkId root = PieceHeader.parse(piece).root();
         AtomicInteger reads = new AtomicInteger();
-        ClientView.Frames frames =
-                new ClientView.LentOn(store.frames(OTHER)) {
+        ClientFrameScope.Frames frames =
+                new ClientFrameScope.ForwardingFrames(store.frames(OTHER)) {
                     @Override
                     public byte[] read(ChunkId id) throws IOException {
                         if (id.equals(root) && reads.getAndIncrement() == 0) {
@@ -441,7 +443,8 @@ public abstract class ChunkStoreContractTest {
                         return super.read(id);
                     }
                 };
-        ClientView view = new ClientView(frames, List.of(Samples.id(piece)), Optional.empty());
+        ClientFrameScope view =
+                new ClientFrameScope(frames, List.of(Samples.id(piece)), Optional.empty());
         assertThatThrownBy(() -> view.missing(List.of(root))).isInstanceOf(IOException.class);
         assertThat(view.commit(piece)).isNotEmpty();
     }
@@ -450,8 +453,8 @@ public abstract class ChunkStoreContractTest {
     void aViewReadsFromItsPiecesDownwards() throws Exception {
         List<byte[]> own = committed(5, 3);
         List<byte[]> others = committed(6, 3);
-        ClientView view =
-                new ClientView(
+        ClientFrameScope view =
+                new ClientFrameScope(
                         store.frames(OTHER), List.of(Samples.id(own.getLast())), Optional.empty());
         for (byte[] frame : List.of(others.getLast(), others.getFirst(), own.getFirst())) {
             assertThatThrownBy(() -> view.read(Samples.id(frame)))
@@ -469,7 +472,8 @@ public abstract class ChunkStoreContractTest {
         List<byte[]> own = committed(5, 3);
         ChunkId piece = Samples.id(own.getLast());
         ChunkId data = Samples.id(own.getFirst());
-        ClientView view = new ClientView(store.frames(OTHER), List.of(), Optional.empty());
+        ClientFrameScope view =
+                new ClientFrameScope(store.frames(OTHER), List.of(), Optional.empty());
         List<ChunkId> named = List.of(data, piece, ChunkId.of(new byte[32]));
         assertThat(view.add(named, of(OTHER)).isEmpty()).isTrue();
         assertThat(view.missing(List.of(data)).isEmpty()).isFalse();
@@ -481,8 +485,8 @@ public abstract class ChunkStoreContractTest {
     void whatWasDamagedIsMissingInAViewToo() throws Exception {
         List<byte[]> own = committed(5, 3);
         ChunkId lost = Samples.id(own.get(1));
-        ClientView view =
-                new ClientView(
+        ClientFrameScope view =
+                new ClientFrameScope(
                         store.frames(OTHER), List.of(Samples.id(own.getLast())), Optional.empty());
         assertThat(view.missing(List.of(lost)).isEmpty()).isTrue();
         damage(lost);

@@ -33,7 +33,7 @@ class ChunkerProperties {
         List<ChunkId> ids = new ArrayList<>();
         Chunker chunker = new Chunker(SMALL, in);
         int at = 0;
-        try (Sealer sealer = Samples.sealer()) {
+        try (ChunkSealer sealer = Samples.sealer()) {
             while (chunker.next()) {
                 int end = at + chunker.length();
                 byte[] given =

@@ -2,14 +2,14 @@ package io.holdfast.chunk;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.holdfast.chunk.ChunkStore.Tailed;
+import io.holdfast.chunk.ChunkStore.TailEntry;
 import java.util.List;
 import java.util.Optional;
 import org.junit.jupiter.api.Test;
 
 class DeltaPlanTest {
-    private static Tailed held(int n, boolean damaged) {
-        return new Tailed(
+    private static TailEntry held(int n, boolean damaged) {
+        return new TailEntry(
                 ChunkId.of(Samples.bytes(n, 32)),
                 FrameKind.DATA,
                 100 + n,
@@ -19,7 +19,7 @@ class DeltaPlanTest {
 
     @Test
     void movesWhatTheTargetLacksOnceInLogOrder() {
-        List<Tailed> source =
+        List<TailEntry> source =
                 List.of(held(3, false), held(1, false), held(2, false), held(3, false));
         DeltaPlan plan = DeltaPlan.of(source, List.of(held(1, false), held(9, false)));
         assertThat(plan.frames()).containsExactly(held(3, false), held(2, false));

@@ -14,8 +14,8 @@ class FrameTest {
     @Test
     void headerSaysWhatWasSealed() throws Exception {
         ChunkId child = ChunkId.of(Samples.bytes(7, 32));
-        try (Sealer sealer = Samples.sealer()) {
-            Sealer.Sealed node = sealer.node(new byte[10], List.of(child));
+        try (ChunkSealer sealer = Samples.sealer()) {
+            ChunkSealer.Sealed node = sealer.node(new byte[10], List.of(child));
             byte[] frame = node.frame();
             assertThat(Frame.parse(frame, 0, frame.length))
                     .isEqualTo(
@@ -34,7 +34,7 @@ class FrameTest {
     @Test
     void unknownVersionAndKindAreRefusedByName() {
         byte[] frame;
-        try (Sealer sealer = Samples.sealer()) {
+        try (ChunkSealer sealer = Samples.sealer()) {
             frame = Samples.dataFrame(sealer, new byte[10]);
         }
         byte[] later = frame.clone();
@@ -59,13 +59,13 @@ class FrameTest {
     void parsersTakeAnyBytesWithoutHarm(long seed) {
         SplittableRandom random = new SplittableRandom(seed);
         byte[][] whole = Samples.pieceFrames(seed, 3).toArray(byte[][]::new);
-        try (Opener opener = new Opener()) {
+        try (FrameDecoder decoder = new FrameDecoder()) {
             for (int i = 0; i < 5000; i++) {
                 byte[] bytes = mutate(whole[random.nextInt(whole.length)], random);
                 onlyCorrupt(() -> Frame.parse(bytes, 0, bytes.length));
                 onlyCorrupt(() -> PieceHeader.parse(bytes));
                 Reference named = Reference.of(Frame.id(bytes), new byte[32]);
-                onlyCorrupt(() -> opener.open(named, bytes));
+                onlyCorrupt(() -> decoder.open(named, bytes));
             }
         }
     }

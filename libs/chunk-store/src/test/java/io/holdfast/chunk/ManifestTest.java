@@ -42,7 +42,7 @@ class ManifestTest {
         final Map<Reference, byte[]> plain = new LinkedHashMap<>();
         final Map<Reference, List<ChunkId>> children = new LinkedHashMap<>();
         final Set<ChunkId> known = new HashSet<>();
-        final Sealer sealer = Samples.sealer();
+        final ChunkSealer sealer = Samples.sealer();
         int opened;
 
         @Override
@@ -60,13 +60,13 @@ class ManifestTest {
         }
 
         @Override
-        public Opener.Opened open(Reference id) throws IOException {
+        public FrameDecoder.Opened open(Reference id) throws IOException {
             opened++;
             byte[] bytes = plain.get(id);
             if (bytes == null) {
                 throw new StoreException.Corrupt("no node " + id);
             }
-            return new Opener.Opened(FrameKind.NODE, bytes, children.get(id));
+            return new FrameDecoder.Opened(FrameKind.NODE, bytes, children.get(id));
         }
 
         Reference chunk(long n) {

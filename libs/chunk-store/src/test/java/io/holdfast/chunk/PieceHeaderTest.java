@@ -85,7 +85,7 @@ class PieceHeaderTest {
 
     @Test
     void refusesOtherKinds() {
-        try (Sealer sealer = Samples.sealer()) {
+        try (ChunkSealer sealer = Samples.sealer()) {
             byte[] data = Samples.dataFrame(sealer, new byte[3]);
             assertThatThrownBy(() -> PieceHeader.parse(data))
                     .isInstanceOf(StoreException.Corrupt.class)

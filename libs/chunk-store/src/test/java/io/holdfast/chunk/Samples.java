@@ -65,8 +65,8 @@ public final class Samples {
                 DOMAIN, client, bytes(1, 32), RECOVERY.getPublic(), secureRandom(seed));
     }
 
-    public static Sealer sealer() {
-        return new Sealer(keys());
+    public static ChunkSealer sealer() {
+        return new ChunkSealer(keys());
     }
 
     public static byte[] bytes(long seed, int length) {
@@ -84,12 +84,12 @@ public final class Samples {
         return bytes;
     }
 
-    public static byte[] dataFrame(Sealer sealer, byte[] plain) {
+    public static byte[] dataFrame(ChunkSealer sealer, byte[] plain) {
         return sealer.data(plain, 0, plain.length).frame();
     }
 
     /** A DATA frame that differs for every {@code n}. */
-    public static byte[] dataFrame(Sealer sealer, long n, int length) {
+    public static byte[] dataFrame(ChunkSealer sealer, long n, int length) {
         return dataFrame(sealer, bytes(n, length));
     }
 
@@ -170,17 +170,17 @@ public final class Samples {
     /** The frames of a small piece: chunks, two levels of nodes, and last the PIECE. */
     public static List<byte[]> pieceFrames(long seed, int files) {
         List<byte[]> frames = new ArrayList<>();
-        try (Sealer sealer = sealer()) {
+        try (ChunkSealer sealer = sealer()) {
             ManifestWriter writer =
                     new ManifestWriter((plain, children) -> {
-                        Sealer.Sealed node = sealer.node(plain, children);
+                        ChunkSealer.Sealed node = sealer.node(plain, children);
                         frames.add(node.frame());
                         return node.reference();
                     });
             List<ManifestEntry> entries = new ArrayList<>();
             for (int i = 0; i < files; i++) {
                 int size = 100 + 37 * i;
-                Sealer.Sealed chunk = sealer.data(bytes(seed * 1000 + i, size), 0, size);
+                ChunkSealer.Sealed chunk = sealer.data(bytes(seed * 1000 + i, size), 0, size);
                 frames.add(chunk.frame());
                 entries.add(file("file%05d".formatted(i), List.of(chunk.reference()), size));
             }

@@ -22,7 +22,7 @@ public final class TerminalText {
                 .forEach(c -> {
                     if (c != '\n' && Character.isISOControl(c)) {
                         safe.append(String.format(Locale.ROOT, "\\x%02x", c));
-                    } else if (OneLine.turns(c)) {
+                    } else if (LogSanitizer.turns(c)) {
                         safe.append(String.format(Locale.ROOT, "\\u%04x", c));
                     } else {
                         safe.appendCodePoint(c);

@@ -2,10 +2,10 @@ package io.holdfast.agent.child;
 
 import com.google.common.util.concurrent.Uninterruptibles;
 import io.holdfast.agent.MethodHost;
-import io.holdfast.agent.database.Databases;
+import io.holdfast.agent.database.DatabaseMethods;
 import io.holdfast.agent.files.ListJob;
-import io.holdfast.agent.files.RestoredCheck;
-import io.holdfast.agent.files.Spare;
+import io.holdfast.agent.files.RestoreSpaceBudget;
+import io.holdfast.agent.files.RestoreVerifier;
 import io.holdfast.agent.files.VolumeMethod;
 import io.holdfast.agent.method.Method;
 import io.holdfast.agent.piece.JobMonitor;
@@ -15,15 +15,15 @@ import io.holdfast.agent.proto.v1.FromChild;
 import io.holdfast.agent.proto.v1.FromChild.Failure;
 import io.holdfast.agent.proto.v1.LogLine;
 import io.holdfast.agent.proto.v1.Outcome;
-import io.holdfast.agent.push.Packages;
+import io.holdfast.agent.push.PackageMethodFactory;
 import io.holdfast.agent.stream.StreamMethod;
 import io.holdfast.chunk.ChunkId;
 import io.holdfast.chunk.ClientKeys;
 import io.holdfast.chunk.Reference;
 import io.holdfast.chunk.StoreException;
-import io.holdfast.common.OneLine;
+import io.holdfast.common.LogSanitizer;
 import io.holdfast.standard.Identifier;
-import io.holdfast.transport.wire.Wire;
+import io.holdfast.transport.wire.WireCodec;
 import java.io.FileDescriptor;
 import java.io.FileInputStream;
 import java.io.FileOutputStream;
@@ -50,13 +50,13 @@ public final class ChildMain {
     /** A message may quote the piece. */
     private static final int MOST_CHARS = 16_000;
 
-    private final Pipe pipe;
+    private final ChildPipe pipe;
     private final ChildTask task;
     private final RelayedStorage storage;
     private final JobMonitor monitor = new JobMonitor(this::log);
     private final CountDownLatch ended = new CountDownLatch(1);
 
-    private ChildMain(Pipe pipe, ChildTask task) {
+    private ChildMain(ChildPipe pipe, ChildTask task) {
         this.pipe = pipe;
         this.task = task;
         this.storage = new RelayedStorage(pipe);
@@ -65,8 +65,8 @@ public final class ChildMain {
     /** Takes no arguments: the task has keys, and comes on standard input. */
     public static void main(String[] args) throws IOException {
         System.setOut(System.err); // what a library prints is no message
-        Pipe pipe =
-                new Pipe(
+        ChildPipe pipe =
+                new ChildPipe(
                         new FileInputStream(FileDescriptor.in),
                         new FileOutputStream(FileDescriptor.out));
         new ChildMain(pipe, pipe.receive(ChildTask.parser())).run();
@@ -95,14 +95,14 @@ public final class ChildMain {
     }
 
     private Outcome.Builder perform() throws IOException {
-        ChunkId header = Wire.chunkId(task.getPieceHeader());
+        ChunkId header = WireCodec.chunkId(task.getPieceHeader());
         PieceKey key = piece -> Reference.of(piece.root(), task.getRootKey().toByteArray());
         if (task.hasRestore()) {
             return restore(task.getRestore(), header, key);
         }
         if (task.hasCompare()) {
             ClientKeys keys = ClientKeys.parse(task.getCompare().getClientKeys().toByteArray());
-            RestoredCheck.logDifferences(
+            RestoreVerifier.logDifferences(
                     keys, key, header, Path.of(task.getCompare().getTarget()), storage, monitor);
         } else {
             new ListJob(key, storage, entry -> tell(FromChild.newBuilder().setEntry(entry)))
@@ -121,13 +121,13 @@ public final class ChildMain {
         Identifier output = Identifier.parse(what.getOutput());
         // The method for files knows better: its target may be on a volume.
         if (method instanceof StreamMethod && output.location().startsWith("/")) {
-            Spare.keep(output.location(), monitor);
+            RestoreSpaceBudget.keep(output.location(), monitor);
         }
         return method.target(
                         new Method.Restore(
                                 output,
-                                Wire.uuid(what.getJob(), "job id"),
-                                Wire.uuid(what.getOrder().getPiece(), "piece id"),
+                                WireCodec.uuid(what.getJob(), "job id"),
+                                WireCodec.uuid(what.getOrder().getPiece(), "piece id"),
                                 header,
                                 key,
                                 what.getOrder()))
@@ -139,14 +139,14 @@ public final class ChildMain {
         MethodHost host =
                 new MethodHost(what.getVersion(), home, what.getWorkers(), InstantSource.system());
         if (!what.getPackageSha256().isEmpty()) {
-            return Packages.method(
+            return PackageMethodFactory.method(
                     what.getPackageSha256(),
                     host,
                     Optional.of(what.getIdentityDir()).filter(dir -> !dir.isEmpty()).map(Path::of));
         }
         return Stream.concat(
                         Stream.of(new VolumeMethod(host)),
-                        Databases.methods(home, host.version()).stream())
+                        DatabaseMethods.methods(home, host.version()).stream())
                 .filter(method -> method.name().equals(what.getMethod()))
                 .findFirst()
                 .orElseThrow(() ->
@@ -177,7 +177,7 @@ public final class ChildMain {
     }
 
     private static String cut(String message) {
-        return message.length() <= MOST_CHARS ? message : OneLine.of(message, MOST_CHARS);
+        return message.length() <= MOST_CHARS ? message : LogSanitizer.of(message, MOST_CHARS);
     }
 
     private void keepTelling() {

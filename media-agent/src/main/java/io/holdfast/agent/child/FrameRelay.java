@@ -6,7 +6,7 @@ import io.holdfast.agent.piece.PieceReader;
 import io.holdfast.agent.proto.v1.FromChild;
 import io.holdfast.agent.proto.v1.ToChild;
 import io.holdfast.chunk.ChunkId;
-import io.holdfast.transport.wire.Wire;
+import io.holdfast.transport.wire.WireCodec;
 import java.io.IOException;
 import java.util.List;
 import java.util.Map;
@@ -25,17 +25,17 @@ final class FrameRelay implements AutoCloseable {
     private static final int MOST_IDS = 4096;
 
     private final FrameSource storage;
-    private final Pipe pipe;
+    private final ChildPipe pipe;
     private final Map<Long, Semaphore> windows = new ConcurrentHashMap<>();
     private volatile @Nullable IOException lastFailure;
 
-    FrameRelay(FrameSource storage, Pipe pipe) {
+    FrameRelay(FrameSource storage, ChildPipe pipe) {
         this.storage = storage;
         this.pipe = pipe;
     }
 
     void begin(FromChild.Read read) {
-        List<ChunkId> ids = Wire.chunkIds(read.getIds(), MOST_IDS);
+        List<ChunkId> ids = WireCodec.chunkIds(read.getIds(), MOST_IDS);
         Semaphore window = new Semaphore(WINDOW);
         windows.put(read.getRead(), window);
         // Writing to a pipe would pin a virtual thread.

@@ -6,7 +6,7 @@ import io.holdfast.agent.proto.v1.ToChild;
 import io.holdfast.chunk.ChunkId;
 import io.holdfast.chunk.StoreException;
 import io.holdfast.storage.client.FrameSink;
-import io.holdfast.transport.wire.Wire;
+import io.holdfast.transport.wire.WireCodec;
 import java.io.IOException;
 import java.io.InterruptedIOException;
 import java.util.BitSet;
@@ -25,12 +25,12 @@ final class RelayedStorage implements JobStorage {
     private static final ToChild HUNG_UP =
             ToChild.newBuilder().setFailure("The agent has ended this task").build();
 
-    private final Pipe pipe;
+    private final ChildPipe pipe;
     private final AtomicLong reads = new AtomicLong();
     private final Map<Long, BlockingQueue<ToChild>> open = new ConcurrentHashMap<>();
     private volatile boolean hungUp;
 
-    RelayedStorage(Pipe pipe) {
+    RelayedStorage(ChildPipe pipe) {
         this.pipe = pipe;
     }
 
@@ -64,7 +64,7 @@ final class RelayedStorage implements JobStorage {
                                 .setRead(
                                         FromChild.Read.newBuilder()
                                                 .setRead(read)
-                                                .setIds(Wire.bytes(ids))));
+                                                .setIds(WireCodec.bytes(ids))));
                 part = take(read, ids.iterator(), parts, sink);
             }
         } finally {

@@ -4,7 +4,7 @@ import com.google.protobuf.CodedInputStream;
 import com.google.protobuf.CodedOutputStream;
 import io.holdfast.chunk.ChunkId;
 import io.holdfast.chunk.StoreException;
-import io.holdfast.transport.auth.Tickets;
+import io.holdfast.transport.auth.JobTickets;
 import java.io.IOException;
 import java.io.InputStream;
 import java.io.OutputStream;
@@ -31,7 +31,7 @@ final class IndexFile {
     static final int MAX_PATH_BYTES = 2 * MAX_FOLDER_BYTES;
 
     /** Room for another version in each piece. */
-    private static final int MAX_VERSIONS_BYTES = 88 * Tickets.MAX_PIECES;
+    private static final int MAX_VERSIONS_BYTES = 88 * JobTickets.MAX_PIECES;
 
     /** An index of another format is discarded and built again from the backups. */
     private static final int FORMAT = 2;
@@ -78,8 +78,8 @@ final class IndexFile {
             if (in.readUInt32() != FORMAT) {
                 throw new StoreException.Corrupt("The index is not of format " + FORMAT);
             }
-            for (int left = number(in, Tickets.MAX_PIECES); left > 0; left--) {
-                int slot = number(in, Tickets.MAX_PIECES - 1);
+            for (int left = number(in, JobTickets.MAX_PIECES); left > 0; left--) {
+                int slot = number(in, JobTickets.MAX_PIECES - 1);
                 slots.put(ChunkId.of(in.readRawBytes(ChunkId.BYTES)), slot);
             }
         }
@@ -106,7 +106,7 @@ final class IndexFile {
             return Arrays.copyOf(path, length);
         }
 
-        /** For {@link Version#parse}. */
+        /** For {@link FileVersion#parse}. */
         byte[] versions() {
             return versions;
         }
@@ -129,9 +129,9 @@ final class IndexFile {
         }
 
         /** Versions that no piece has are left out, and so is a path without any. */
-        void row(byte[] path, List<Version> versions) throws IOException {
+        void row(byte[] path, List<FileVersion> versions) throws IOException {
             CodedOutputStream row = CodedOutputStream.newInstance(scratch);
-            for (Version version : versions) {
+            for (FileVersion version : versions) {
                 if (!version.slots().isEmpty()) {
                     version.write(row);
                 }

@@ -42,7 +42,7 @@ final class IndexMerge {
             new PriorityQueue<>((a, b) -> IndexFile.compare(a.path, b.path));
     private final Deque<Known> known = new ArrayDeque<>();
     private final BitSet kept = new BitSet();
-    private final ReadAhead ahead;
+    private final SubfolderPrefetcher ahead;
     private long heldBytes;
 
     /** Asked now and then, with the number of paths so far; throws to end the pass. */
@@ -74,7 +74,7 @@ final class IndexMerge {
             @Nullable Folder in,
             long bytes) {}
 
-    private IndexMerge(ReadAhead ahead) {
+    private IndexMerge(SubfolderPrefetcher ahead) {
         this.ahead = ahead;
     }
 
@@ -89,7 +89,7 @@ final class IndexMerge {
             IndexFile.Reader old,
             Set<ChunkId> alive,
             Map<ChunkId, PieceReader> added,
-            ReadAhead ahead,
+            SubfolderPrefetcher ahead,
             OutputStream target,
             Check check)
             throws IOException {
@@ -127,7 +127,7 @@ final class IndexMerge {
             if (oldPath != null
                     && (cursors.isEmpty()
                             || IndexFile.compare(oldPath, cursors.element().path) <= 0)) {
-                out.row(oldPath, merged(oldPath, Version.parse(old.versions())));
+                out.row(oldPath, merged(oldPath, FileVersion.parse(old.versions())));
                 oldPath = old.next() ? old.path() : null;
             } else {
                 byte[] path = cursors.element().path;
@@ -138,7 +138,7 @@ final class IndexMerge {
     }
 
     /** Changes the versions that the old index has of a path into those of the new one. */
-    private List<Version> merged(byte[] path, List<Version> versions) throws IOException {
+    private List<FileVersion> merged(byte[] path, List<FileVersion> versions) throws IOException {
         while (!known.isEmpty() && !known.element().holds(path)) {
             known.pop();
         }
@@ -151,7 +151,7 @@ final class IndexMerge {
         versions.forEach(version -> carryOver(version.slots()));
         below.forEach(known::push);
         for (Cursor cursor : here) {
-            among(versions, Version.of(cursor.entry)).slots().or(cursor.slots);
+            among(versions, FileVersion.of(cursor.entry)).slots().or(cursor.slots);
             heldBytes -= cursor.bytes;
             if (cursor.in != null) {
                 advance(cursor.in, cursor.piece, cursor.slots);
@@ -171,8 +171,8 @@ final class IndexMerge {
         slots.or(gained);
     }
 
-    private static Version among(List<Version> versions, Version wanted) {
-        for (Version version : versions) {
+    private static FileVersion among(List<FileVersion> versions, FileVersion wanted) {
+        for (FileVersion version : versions) {
             if (version.isSame(wanted)) {
                 return version;
             }
@@ -182,7 +182,7 @@ final class IndexMerge {
     }
 
     /** Opens the folders at this path that are new, each once, and answers those that are not. */
-    private List<Known> enter(byte[] path, List<Cursor> here, List<Version> old)
+    private List<Known> enter(byte[] path, List<Cursor> here, List<FileVersion> old)
             throws IOException {
         List<Known> same = new ArrayList<>();
         Map<ChunkId, BitSet> sharing = new HashMap<>();

@@ -7,8 +7,8 @@ import io.holdfast.agent.proto.v1.FindSummary;
 import io.holdfast.agent.proto.v1.FoundPath;
 import io.holdfast.agent.proto.v1.FoundVersion;
 import io.holdfast.chunk.ChunkId;
-import io.holdfast.transport.auth.Tickets;
-import io.holdfast.transport.wire.Wire;
+import io.holdfast.transport.auth.JobTickets;
+import io.holdfast.transport.wire.WireCodec;
 import java.io.IOException;
 import java.io.InputStream;
 import java.util.ArrayList;
@@ -36,7 +36,7 @@ public final class IndexSearch {
     private final BitSet searched = new BitSet();
 
     /** For each slot, the place of its piece in the order. */
-    private final int[] places = new int[Tickets.MAX_PIECES];
+    private final int[] places = new int[JobTickets.MAX_PIECES];
 
     private final PriorityQueue<Hit> best = new PriorityQueue<>(WORST_FIRST);
     private long heldBytes;
@@ -51,7 +51,7 @@ public final class IndexSearch {
     private IndexSearch(IndexFile.Reader index, FindOrder order) {
         this.index = index;
         this.limit = Math.clamp(order.getLimit(), 1, NamePattern.MAX_PATHS);
-        List<ChunkId> pieces = Wire.chunkIds(order.getPieces(), Tickets.MAX_PIECES);
+        List<ChunkId> pieces = WireCodec.chunkIds(order.getPieces(), JobTickets.MAX_PIECES);
         for (int place = 0; place < pieces.size(); place++) {
             Integer slot = index.slots().get(pieces.get(place));
             if (slot != null) {
@@ -103,12 +103,12 @@ public final class IndexSearch {
 
     /** False when none of the searched pieces has the path. */
     private boolean offer(byte[] path, NamePattern.Fit fit) throws IOException {
-        List<Version> versions = wanted(index.versions());
+        List<FileVersion> versions = wanted(index.versions());
         if (versions.isEmpty()) {
             return false;
         }
         long newest = Long.MIN_VALUE;
-        for (Version version : versions) {
+        for (FileVersion version : versions) {
             newest = Math.max(newest, version.mtimeMicros());
         }
         Hit hit = new Hit(path, fit, newest, index.versions());
@@ -122,14 +122,14 @@ public final class IndexSearch {
         return true;
     }
 
-    private List<Version> wanted(byte[] bytes) throws IOException {
-        List<Version> versions = Version.parse(bytes);
+    private List<FileVersion> wanted(byte[] bytes) throws IOException {
+        List<FileVersion> versions = FileVersion.parse(bytes);
         versions.removeIf(version -> !version.slots().intersects(slots));
         return versions;
     }
 
     private FoundPath told(Hit hit) throws IOException {
-        List<Version> versions = wanted(hit.versions);
+        List<FileVersion> versions = wanted(hit.versions);
         return FoundPath.newBuilder()
                 .setPath(ByteString.copyFrom(hit.path))
                 .setAllVersions(versions.size())
@@ -142,7 +142,7 @@ public final class IndexSearch {
                 .build();
     }
 
-    private FoundVersion told(Version version) {
+    private FoundVersion told(FileVersion version) {
         IntSummaryStatistics in =
                 version.slots().stream()
                         .filter(slots::get)

@@ -3,8 +3,8 @@
  * and the protocol stand in {@code media-agent/PUSH.md}.
  *
  * <p>A vendor signs a {@link io.holdfast.agent.packages.PackageFile}. An administrator signs two kinds of {@link
- * io.holdfast.agent.packages.Statement}: whom the cluster trusts, and which version each client is to have. Nodes only carry
- * both. The {@link io.holdfast.agent.push.Listener} checks them, and gives what it has installed to the agent's methods.
+ * io.holdfast.agent.packages.AdminStatement}: whom the cluster trusts, and which version each client is to have. Nodes only carry
+ * both. The {@link io.holdfast.agent.push.PackageReceiver} checks them, and gives what it has installed to the agent's methods.
  */
 @NullMarked
 package io.holdfast.agent.push;

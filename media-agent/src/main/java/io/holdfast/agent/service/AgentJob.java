@@ -47,7 +47,7 @@ final class AgentJob {
     }
 
     /** A job that has ended. */
-    AgentJob(UUID id, JobBook.Finished finished) {
+    AgentJob(UUID id, JobStateStore.Finished finished) {
         this.id = id;
         this.lines.addAll(finished.log());
         this.outcome = finished.outcome();

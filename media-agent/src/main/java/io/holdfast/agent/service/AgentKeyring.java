@@ -1,13 +1,13 @@
 package io.holdfast.agent.service;
 
 import io.holdfast.agent.config.AgentKeys;
-import io.holdfast.agent.orders.DomainMoves;
+import io.holdfast.agent.orders.DomainMoveOrders;
 import io.holdfast.agent.proto.v1.DomainMove;
 import io.holdfast.agent.proto.v1.DomainMoveTerms;
 import io.holdfast.chunk.ClientKeys;
 import io.holdfast.common.DurableFile;
 import io.holdfast.transport.tls.TlsMaterial;
-import io.holdfast.transport.wire.Wire;
+import io.holdfast.transport.wire.WireCodec;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
@@ -44,11 +44,11 @@ public final class AgentKeyring implements Supplier<ClientKeys> {
      */
     synchronized void follow(DomainMove move, TlsMaterial tls)
             throws GeneralSecurityException, IOException {
-        DomainMoveTerms terms = DomainMoves.terms(move);
-        if (terms.getDomain().equals(Wire.bytes(keys.domain()))) {
+        DomainMoveTerms terms = DomainMoveOrders.terms(move);
+        if (terms.getDomain().equals(WireCodec.bytes(keys.domain()))) {
             return;
         }
-        ClientKeys moved = DomainMoves.follow(move, keys, tls);
+        ClientKeys moved = DomainMoveOrders.follow(move, keys, tls);
         if (terms.getNumber() < lastMove()) {
             throw new GeneralSecurityException("it has followed a later move");
         }

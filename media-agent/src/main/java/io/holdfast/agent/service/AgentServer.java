@@ -2,20 +2,20 @@ package io.holdfast.agent.service;
 
 import io.holdfast.agent.AgentMain;
 import io.holdfast.agent.config.AgentConfig;
-import io.holdfast.agent.join.AgentJoin;
-import io.holdfast.agent.push.Launcher;
+import io.holdfast.agent.join.AgentJoinCommand;
+import io.holdfast.agent.push.AgentLauncher;
 import io.holdfast.agent.settings.SettingsService;
-import io.holdfast.common.AlarmKeeper;
-import io.holdfast.common.Alarms;
-import io.holdfast.common.FileAccess;
-import io.holdfast.common.Listening;
+import io.holdfast.common.BindAddress;
+import io.holdfast.common.FileAccessCheck;
+import io.holdfast.common.SecurityAlarmLog;
+import io.holdfast.common.SecurityAlarms;
 import io.holdfast.standard.Endpoint;
 import io.holdfast.standard.Epoch;
 import io.holdfast.standard.Release;
 import io.holdfast.standard.Site;
-import io.holdfast.transport.auth.ContextCheck;
+import io.holdfast.transport.auth.RequestContextCheck;
 import io.holdfast.transport.epoch.EpochGuard;
-import io.holdfast.transport.pki.FormatOneIdentity;
+import io.holdfast.transport.pki.LegacyIdentityDetector;
 import io.holdfast.transport.tls.ChannelCache;
 import io.holdfast.transport.tls.GrpcServerHost;
 import io.holdfast.transport.tls.PeerIdentity;
@@ -51,7 +51,7 @@ public final class AgentServer implements AgentMain.Program {
     @Override
     public int run(String[] args, PrintStream out, PrintStream err) {
         if (args.length > 0 && args[0].equals("join")) {
-            return AgentJoin.run(List.of(args).subList(1, args.length), System.in, out, err);
+            return AgentJoinCommand.run(List.of(args).subList(1, args.length), System.in, out, err);
         }
         if (args.length == 1 && (args[0].equals("--help") || args[0].equals("-h"))) {
             out.print(USAGE);
@@ -73,11 +73,11 @@ public final class AgentServer implements AgentMain.Program {
             return 2;
         }
         try {
-            FormatOneIdentity.refuse(config.identityDir(), "The agent of " + args[1]);
-            return new Launcher(Path.of(args[1]), config.dataDir(), out)
+            LegacyIdentityDetector.refuse(config.identityDir(), "The agent of " + args[1]);
+            return new AgentLauncher(Path.of(args[1]), config.dataDir(), out)
                     .run((version, sha256) -> serve(config, version, sha256, out));
         } catch (AccessDeniedException e) {
-            err.println("holdfast agent: " + FileAccess.explain(e));
+            err.println("holdfast agent: " + FileAccessCheck.explain(e));
             return 1;
         } catch (IOException e) {
             err.println("holdfast agent: " + e.getMessage());
@@ -93,7 +93,10 @@ public final class AgentServer implements AgentMain.Program {
             throws IOException, InterruptedException {
         CountDownLatch makesWay = new CountDownLatch(1);
         Agent agent =
-                start(config, version, Optional.of(new Launcher.Ward(sha256, makesWay::countDown)));
+                start(
+                        config,
+                        version,
+                        Optional.of(new AgentLauncher.Supervised(sha256, makesWay::countDown)));
         Thread stop = new Thread(agent::close, "stop");
         try (agent) {
             Runtime.getRuntime().addShutdownHook(stop);
@@ -103,7 +106,7 @@ public final class AgentServer implements AgentMain.Program {
             makesWay.await();
         }
         Runtime.getRuntime().removeShutdownHook(stop);
-        return Launcher.AGAIN;
+        return AgentLauncher.AGAIN;
     }
 
     /** A running agent. Thread-safe. */
@@ -166,7 +169,8 @@ public final class AgentServer implements AgentMain.Program {
         return start(config, VERSION, Optional.empty());
     }
 
-    private static Agent start(AgentConfig config, String version, Optional<Launcher.Ward> ward)
+    private static Agent start(
+            AgentConfig config, String version, Optional<AgentLauncher.Supervised> ward)
             throws IOException {
         TlsMaterial tls = TlsMaterial.load(config.identityDir());
         PeerIdentity identity = tls.identity();
@@ -182,7 +186,7 @@ public final class AgentServer implements AgentMain.Program {
         }
         Files.createDirectories(config.dataDir());
         FileChannel lock = lock(config.dataDir());
-        Alarms alarms = new AlarmKeeper(InstantSource.system());
+        SecurityAlarms alarms = new SecurityAlarmLog(InstantSource.system());
         ChannelCache channels = new ChannelCache(tls, alarms);
         MediaAgentService service = null;
         try {
@@ -224,7 +228,7 @@ public final class AgentServer implements AgentMain.Program {
                             .alarms(alarms)
                             .listen(
                                     new InetSocketAddress(
-                                            Listening.host(config.listen().host()),
+                                            BindAddress.host(config.listen().host()),
                                             config.listen().requirePort()))
                             .service(service, MediaAgentService.SERVERS)
                             .service(rehearsal, RehearsalService.ROLES)
@@ -232,7 +236,8 @@ public final class AgentServer implements AgentMain.Program {
                                     new SettingsService(
                                             tls,
                                             keys,
-                                            new ContextCheck(identity.cluster(), guard, alarms),
+                                            new RequestContextCheck(
+                                                    identity.cluster(), guard, alarms),
                                             config.dataDir(),
                                             InstantSource.system()),
                                     SettingsService.ROLES)

@@ -11,8 +11,8 @@ import io.holdfast.transport.pki.CertificateChains;
 import io.holdfast.transport.tls.PeerIdentity;
 import io.holdfast.transport.tls.RevocationList;
 import io.holdfast.transport.tls.TlsMaterial;
-import io.holdfast.transport.wire.Errors;
-import io.holdfast.transport.wire.Wire;
+import io.holdfast.transport.wire.RpcErrors;
+import io.holdfast.transport.wire.WireCodec;
 import java.io.IOException;
 import java.security.GeneralSecurityException;
 import java.security.cert.CertificateException;
@@ -51,7 +51,7 @@ public final class CertificateService extends CertificatesGrpc.CertificatesImplB
                     reply.setMoveRefused(String.valueOf(e.getMessage()));
                 }
             }
-            reply.setDomain(Wire.bytes(keys.get().domain()));
+            reply.setDomain(WireCodec.bytes(keys.get().domain()));
             for (X509Certificate certificate : tls.chain()) {
                 reply.addChain(ByteString.copyFrom(certificate.getEncoded()));
             }
@@ -59,14 +59,14 @@ public final class CertificateService extends CertificatesGrpc.CertificatesImplB
             answer.onCompleted();
         } catch (CertificateException e) {
             answer.onError(
-                    Errors.status(
+                    RpcErrors.status(
                             ErrorDetail.Code.UNAUTHORIZED,
                             String.valueOf(e.getMessage()),
                             "Look at the record's key of this client",
                             null));
         } catch (IOException e) {
             answer.onError(
-                    Errors.status(
+                    RpcErrors.status(
                             ErrorDetail.Code.UNAVAILABLE,
                             "Agent " + tls.identity().id() + " cannot keep it: " + e.getMessage(),
                             "Look at its disk",

@@ -20,19 +20,19 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Backups with {@link Hooks}: one program runs before, one after, one such backup at a time. What runs after a backup runs
+ * Backups with {@link BackupHooks}: one program runs before, one after, one such backup at a time. What runs after a backup runs
  * however that has ended, also when the agent had died in it. Of a backup from a snapshot, they enclose only the taking
  * of the snapshot. Thread-safe.
  */
 final class HookedBackups {
     private static final Logger log = LoggerFactory.getLogger(HookedBackups.class);
 
-    private final Hooks hooks;
-    private final JobBook book;
+    private final BackupHooks hooks;
+    private final JobStateStore book;
     private final Semaphore hooking = new Semaphore(1, true);
 
     /** @param book says in which backups the agent has died: what they are owed is done now, in the background */
-    HookedBackups(Hooks hooks, JobBook book) {
+    HookedBackups(BackupHooks hooks, JobStateStore book) {
         this.hooks = hooks;
         this.book = book;
         if (!book.cutOff().isEmpty()) {
@@ -56,20 +56,24 @@ final class HookedBackups {
     }
 
     /** A backup with the programs that its order names. */
-    Work with(UUID id, BackupOrder what, String source, Work work) {
+    JobTask with(UUID id, BackupOrder what, String source, JobTask work) {
         return with(id, what, source, work, outcome -> outcome.getState().name());
     }
 
     /** A backup in this order: the program before, the snapshot, the program after, the reading, the snapshot's removal. */
-    Work withSnapshot(
-            UUID id, BackupOrder what, String source, Method.FromSnapshot snapshot, Work reading) {
-        Work taking =
+    JobTask withSnapshot(
+            UUID id,
+            BackupOrder what,
+            String source,
+            Method.FromSnapshot snapshot,
+            JobTask reading) {
+        JobTask taking =
                 monitor -> {
                     snapshot.take(monitor);
                     return Outcome.newBuilder();
                 };
         // Not COMPLETED: a program that hears that may throw away what is not backed up yet.
-        Work frozen = with(id, what, source, taking, _ -> "SNAPSHOT");
+        JobTask frozen = with(id, what, source, taking, _ -> "SNAPSHOT");
         return monitor -> {
             Outcome.Builder outcome;
             boolean removed;
@@ -104,11 +108,11 @@ final class HookedBackups {
     }
 
     /** @param state what the program after it is told of work that has not failed */
-    private Work with(
+    private JobTask with(
             UUID id,
             BackupOrder what,
             String source,
-            Work work,
+            JobTask work,
             Function<Outcome.Builder, String> state) {
         if (what.getRunBefore().isEmpty() && what.getRunAfter().isEmpty()) {
             return work;
@@ -141,7 +145,7 @@ final class HookedBackups {
             BackupOrder what,
             Duration limit,
             Map<String, String> tells,
-            Work work,
+            JobTask work,
             Function<Outcome.Builder, String> state,
             JobMonitor monitor)
             throws IOException {

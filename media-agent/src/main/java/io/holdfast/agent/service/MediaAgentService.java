@@ -4,17 +4,17 @@ import io.grpc.Channel;
 import io.grpc.stub.ServerCallStreamObserver;
 import io.grpc.stub.StreamObserver;
 import io.holdfast.agent.MethodHost;
-import io.holdfast.agent.child.Children;
-import io.holdfast.agent.database.Databases;
+import io.holdfast.agent.child.IsolatedPieceJobs;
+import io.holdfast.agent.database.DatabaseMethods;
 import io.holdfast.agent.files.FilesMethod;
 import io.holdfast.agent.files.ListJob;
-import io.holdfast.agent.files.SnapMethod;
+import io.holdfast.agent.files.SnapshotMethod;
 import io.holdfast.agent.files.VolumeMethod;
+import io.holdfast.agent.find.FileNameIndex;
 import io.holdfast.agent.find.IndexSearch;
-import io.holdfast.agent.find.NameIndex;
 import io.holdfast.agent.method.Method;
-import io.holdfast.agent.method.Methods;
-import io.holdfast.agent.orders.Permits;
+import io.holdfast.agent.method.MethodRegistry;
+import io.holdfast.agent.orders.OwnerPermits;
 import io.holdfast.agent.piece.JobFailed;
 import io.holdfast.agent.piece.JobMonitor;
 import io.holdfast.agent.piece.PieceKey;
@@ -42,22 +42,22 @@ import io.holdfast.agent.proto.v1.PushRequest;
 import io.holdfast.agent.proto.v1.QueryReply;
 import io.holdfast.agent.proto.v1.QueryRequest;
 import io.holdfast.agent.proto.v1.TicketBody;
-import io.holdfast.agent.push.Listener;
+import io.holdfast.agent.push.PackageReceiver;
 import io.holdfast.chunk.ChunkId;
 import io.holdfast.chunk.ClientKeys;
 import io.holdfast.chunk.StoreException;
-import io.holdfast.common.Alarms;
+import io.holdfast.common.SecurityAlarms;
 import io.holdfast.standard.Endpoint;
 import io.holdfast.standard.Epoch;
 import io.holdfast.standard.Identifier;
-import io.holdfast.transport.auth.ContextCheck;
-import io.holdfast.transport.auth.Tickets;
+import io.holdfast.transport.auth.JobTickets;
+import io.holdfast.transport.auth.RequestContextCheck;
 import io.holdfast.transport.epoch.EpochGuard;
 import io.holdfast.transport.tls.PeerIdentity;
 import io.holdfast.transport.tls.TlsMaterial;
-import io.holdfast.transport.wire.Errors;
 import io.holdfast.transport.wire.RemoteException;
-import io.holdfast.transport.wire.Wire;
+import io.holdfast.transport.wire.RpcErrors;
+import io.holdfast.transport.wire.WireCodec;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -100,14 +100,14 @@ public final class MediaAgentService extends MediaAgentGrpc.MediaAgentImplBase
     static final Set<String> SERVERS = Set.of(PeerIdentity.NODE);
 
     private final Options options;
-    private final ContextCheck check;
-    private final JobBook book;
-    private final Orders orders;
-    private final Children children;
-    private final NameIndex names;
+    private final RequestContextCheck check;
+    private final JobStateStore book;
+    private final JobTaskFactory orders;
+    private final IsolatedPieceJobs children;
+    private final FileNameIndex names;
 
-    private final Methods methods;
-    private final Listener listener;
+    private final MethodRegistry methods;
+    private final PackageReceiver listener;
     private final Map<UUID, AgentJob> jobs = new ConcurrentHashMap<>();
     private final Semaphore running = new Semaphore(RUNNING_JOBS, true);
     private final Semaphore runningGranted = new Semaphore(RUNNING_JOBS, true);
@@ -132,7 +132,7 @@ public final class MediaAgentService extends MediaAgentGrpc.MediaAgentImplBase
             PeerIdentity identity,
             Supplier<Endpoint> listen,
             EpochGuard guard,
-            Alarms alarms,
+            SecurityAlarms alarms,
             TlsMaterial tls,
             Supplier<ClientKeys> keys,
             BiFunction<Endpoint, String, Channel> storage,
@@ -151,41 +151,44 @@ public final class MediaAgentService extends MediaAgentGrpc.MediaAgentImplBase
     public MediaAgentService(Options options, List<Method> others) throws IOException {
         this.options = options;
         this.check =
-                new ContextCheck(options.identity().cluster(), options.guard(), options.alarms());
+                new RequestContextCheck(
+                        options.identity().cluster(), options.guard(), options.alarms());
         Files.createDirectories(cacheFolder());
         FilesMethod files =
                 new FilesMethod(
                         options.version(), cacheFolder(), options.workers(), options.clock());
         Path home = options.dataDir();
-        Method snap = new SnapMethod(files, home.resolve("snapshots"), options.clock());
+        Method snap = new SnapshotMethod(files, home.resolve("snapshots"), options.clock());
         List<Method> more = new ArrayList<>(List.of(new VolumeMethod(snap, files, home)));
         more.addAll(others);
-        more.addAll(Databases.methods(home, options.version()));
+        more.addAll(DatabaseMethods.methods(home, options.version()));
         VolumeMethod.clearLeftovers(home);
-        this.methods = new Methods(new VolumeMethod(files, files, home), more);
+        this.methods = new MethodRegistry(new VolumeMethod(files, files, home), more);
         this.names =
-                new NameIndex(
+                new FileNameIndex(
                         options.dataDir().resolve("names"), options.keys().get(), options.clock());
-        this.book = JobBook.open(options.dataDir().resolve("jobs"));
+        this.book = JobStateStore.open(options.dataDir().resolve("jobs"));
         MethodHost host =
                 new MethodHost(
                         options.version(), options.dataDir(), options.workers(), options.clock());
-        this.children = new Children(host, options.tls().folder(), options.childHeapBytes());
+        this.children =
+                new IsolatedPieceJobs(host, options.tls().folder(), options.childHeapBytes());
         this.orders =
-                new Orders(
+                new JobTaskFactory(
                         options,
                         methods,
-                        new HookedBackups(new Hooks(options.dataDir().resolve("hooks")), book),
+                        new HookedBackups(
+                                new BackupHooks(options.dataDir().resolve("hooks")), book),
                         children);
-        this.listener = new Listener(host, options.tls(), methods, new OpenJobs());
+        this.listener = new PackageReceiver(host, options.tls(), methods, new OpenJobs());
     }
 
     /** What takes pushed methods. */
-    Listener listener() {
+    PackageReceiver listener() {
         return listener;
     }
 
-    private final class OpenJobs implements Listener.Jobs {
+    private final class OpenJobs implements PackageReceiver.Jobs {
         @Override
         public boolean isIdle() {
             synchronized (MediaAgentService.this) {
@@ -227,7 +230,7 @@ public final class MediaAgentService extends MediaAgentGrpc.MediaAgentImplBase
                                     agent.addMethodsBuilder()
                                             .setName(one.name())
                                             .setVersion(one.version()));
-                    return agent.setCluster(Wire.bytes(options.identity().cluster()))
+                    return agent.setCluster(WireCodec.bytes(options.identity().cluster()))
                             .setRole(options.identity().role())
                             .setId(options.identity().id())
                             .setMaxEpoch(options.guard().max().encoded())
@@ -266,7 +269,7 @@ public final class MediaAgentService extends MediaAgentGrpc.MediaAgentImplBase
             Epoch epoch = check.accept(order.getContext()).epoch();
             job = jobOf(order, epoch);
         } catch (IOException | RuntimeException e) {
-            events.onError(Errors.fromHandler(e));
+            events.onError(RpcErrors.fromHandler(e));
             return;
         }
         ServerCallStreamObserver<JobEvent> call = (ServerCallStreamObserver<JobEvent>) events;
@@ -326,36 +329,36 @@ public final class MediaAgentService extends MediaAgentGrpc.MediaAgentImplBase
 
         synchronized void fail(Throwable e) {
             if (!gone) {
-                call.onError(Errors.fromHandler(e));
+                call.onError(RpcErrors.fromHandler(e));
             }
         }
     }
 
     /** The job of an order: the one that runs, the one that ended, or a new one. */
     private synchronized AgentJob jobOf(JobOrder order, Epoch epoch) throws IOException {
-        UUID id = Wire.uuid(order.getJob(), "job id");
+        UUID id = WireCodec.uuid(order.getJob(), "job id");
         AgentJob known = jobs.get(id);
         if (known != null) {
             return known;
         }
-        Optional<JobBook.Finished> finished = book.outcome(id);
+        Optional<JobStateStore.Finished> finished = book.outcome(id);
         if (finished.isPresent()) {
             AgentJob job = new AgentJob(id, finished.get());
             jobs.put(id, job);
             return job;
         }
         if (closed) {
-            throw Errors.status(
+            throw RpcErrors.status(
                     ErrorDetail.Code.UNAVAILABLE, "This agent is stopping", "Try again", null);
         }
         if (jobs.values().stream().filter(job -> !job.hasEnded()).count() >= OPEN_JOBS) {
-            throw Errors.status(
+            throw RpcErrors.status(
                     ErrorDetail.Code.UNAVAILABLE,
                     "This agent already has " + OPEN_JOBS + " jobs to do",
                     "Try again when some have ended",
                     null);
         }
-        Work work = orders.work(id, order, epoch);
+        JobTask work = orders.work(id, order, epoch);
         book.begin(id, HookedBackups.owed(order));
         AgentJob job = new AgentJob(id);
         jobs.put(id, job);
@@ -364,7 +367,7 @@ public final class MediaAgentService extends MediaAgentGrpc.MediaAgentImplBase
         return job;
     }
 
-    private void perform(AgentJob job, Work work, Semaphore turns) {
+    private void perform(AgentJob job, JobTask work, Semaphore turns) {
         Outcome.Builder outcome;
         boolean mayRun = false;
         try {
@@ -384,7 +387,7 @@ public final class MediaAgentService extends MediaAgentGrpc.MediaAgentImplBase
         }
         Optional<ChunkId> part = job.monitor().partPiece();
         if (outcome.getPieceHeader().isEmpty() && part.isPresent()) {
-            outcome.setPieceHeader(Wire.bytes(part.get()));
+            outcome.setPieceHeader(WireCodec.bytes(part.get()));
         }
         Outcome built = outcome.setTotals(job.monitor().progress()).build();
         log.info("job {} ended: {} {}", job.id(), built.getState(), built.getMessage());
@@ -443,11 +446,11 @@ public final class MediaAgentService extends MediaAgentGrpc.MediaAgentImplBase
                 () -> {
                     PeerIdentity.currentIn(SERVERS, "acknowledging a job");
                     check.accept(request.getContext());
-                    UUID id = Wire.uuid(request.getJob(), "job id");
+                    UUID id = WireCodec.uuid(request.getJob(), "job id");
                     synchronized (this) {
                         AgentJob job = jobs.get(id);
                         if (job != null && !job.hasEnded()) {
-                            throw Errors.refused(
+                            throw RpcErrors.refused(
                                     "Refused to forget job " + id + ": it is still running",
                                     "Wait for its outcome, or cancel it");
                         }
@@ -466,7 +469,7 @@ public final class MediaAgentService extends MediaAgentGrpc.MediaAgentImplBase
                     PeerIdentity.currentIn(SERVERS, "cancelling a job");
                     check.accept(request.getContext());
                     boolean wasRunning =
-                            cancel(Wire.uuid(request.getJob(), "job id"), request.getReason());
+                            cancel(WireCodec.uuid(request.getJob(), "job id"), request.getReason());
                     return CancelReply.newBuilder().setWasRunning(wasRunning).build();
                 });
     }
@@ -504,15 +507,15 @@ public final class MediaAgentService extends MediaAgentGrpc.MediaAgentImplBase
         try {
             PeerIdentity.currentIn(SERVERS, "listing a piece");
             epoch = check.accept(order.getContext()).epoch();
-            TicketBody ticket = Tickets.read(order.getTicket());
-            job = Wire.uuid(ticket.getJob(), "job id");
+            TicketBody ticket = JobTickets.read(order.getTicket());
+            job = WireCodec.uuid(ticket.getJob(), "job id");
 
             Identifier input = Identifier.parse(order.getInput());
-            Orders.requireDirection(input, "READ", "input of a list");
-            storage = Orders.requireStorage(input, "input");
-            header = Wire.chunkId(order.getPieceHeader());
+            JobTaskFactory.requireDirection(input, "READ", "input of a list");
+            storage = JobTaskFactory.requireStorage(input, "input");
+            header = WireCodec.chunkId(order.getPieceHeader());
         } catch (RuntimeException e) {
-            entries.onError(Errors.fromHandler(e));
+            entries.onError(RpcErrors.fromHandler(e));
             return;
         }
         Thread.ofVirtual()
@@ -520,7 +523,8 @@ public final class MediaAgentService extends MediaAgentGrpc.MediaAgentImplBase
                 .start(() -> {
                     try (RemoteStorage session =
                             RemoteStorage.open(
-                                    orders.storage(storage, Tickets.read(order.getTicket()), epoch),
+                                    orders.storage(
+                                            storage, JobTickets.read(order.getTicket()), epoch),
                                     job,
                                     order.getInput(),
                                     Purpose.RESTORE,
@@ -546,7 +550,7 @@ public final class MediaAgentService extends MediaAgentGrpc.MediaAgentImplBase
                 () -> {
                     PeerIdentity.currentIn(SERVERS, "lending a piece");
                     check.accept(order.getContext());
-                    return Permits.lend(order, options.keys().get(), options.tls());
+                    return OwnerPermits.lend(order, options.keys().get(), options.tls());
                 });
     }
 
@@ -590,14 +594,14 @@ public final class MediaAgentService extends MediaAgentGrpc.MediaAgentImplBase
     private static Throwable told(Exception e) {
         return switch (e) {
             case RemoteException.Refused refused ->
-                    Errors.status(refused.code(), message(refused), "", null);
+                    RpcErrors.status(refused.code(), message(refused), "", null);
             case RemoteException.Unavailable unavailable ->
-                    Errors.status(ErrorDetail.Code.UNAVAILABLE, message(unavailable), "", null);
+                    RpcErrors.status(ErrorDetail.Code.UNAVAILABLE, message(unavailable), "", null);
             case RemoteException.Unknown unknown ->
-                    Errors.status(ErrorDetail.Code.UNAVAILABLE, message(unknown), "", null);
+                    RpcErrors.status(ErrorDetail.Code.UNAVAILABLE, message(unknown), "", null);
             case ListJob.NotFound notFound ->
-                    Errors.status(ErrorDetail.Code.NOT_FOUND, message(notFound), "", null);
-            case JobFailed failed -> Errors.refused(message(failed), "");
+                    RpcErrors.status(ErrorDetail.Code.NOT_FOUND, message(notFound), "", null);
+            case JobFailed failed -> RpcErrors.refused(message(failed), "");
             case StoreException store -> store;
             default -> e;
         };
@@ -617,7 +621,7 @@ public final class MediaAgentService extends MediaAgentGrpc.MediaAgentImplBase
         try {
             value = answer.get();
         } catch (IOException | RuntimeException e) {
-            reply.onError(Errors.fromHandler(e));
+            reply.onError(RpcErrors.fromHandler(e));
             return;
         }
         reply.onNext(value);

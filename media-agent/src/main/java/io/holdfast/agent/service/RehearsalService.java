@@ -3,10 +3,10 @@ package io.holdfast.agent.service;
 import io.grpc.Channel;
 import io.grpc.stub.ServerCallStreamObserver;
 import io.grpc.stub.StreamObserver;
-import io.holdfast.agent.database.DumpChecks;
+import io.holdfast.agent.database.DumpLoadCheck;
 import io.holdfast.agent.files.RestoreJob;
-import io.holdfast.agent.files.RestoredCheck;
-import io.holdfast.agent.files.Spare;
+import io.holdfast.agent.files.RestoreSpaceBudget;
+import io.holdfast.agent.files.RestoreVerifier;
 import io.holdfast.agent.files.TreeRemoval;
 import io.holdfast.agent.piece.JobFailed;
 import io.holdfast.agent.piece.JobMonitor;
@@ -31,12 +31,12 @@ import io.holdfast.standard.Epoch;
 import io.holdfast.standard.Identifier;
 import io.holdfast.standard.Overwrite;
 import io.holdfast.storage.client.StorageClient;
-import io.holdfast.transport.auth.ContextCheck;
-import io.holdfast.transport.auth.Tickets;
+import io.holdfast.transport.auth.JobTickets;
+import io.holdfast.transport.auth.RequestContextCheck;
 import io.holdfast.transport.tls.PeerIdentity;
-import io.holdfast.transport.wire.Errors;
 import io.holdfast.transport.wire.RemoteException;
-import io.holdfast.transport.wire.Wire;
+import io.holdfast.transport.wire.RpcErrors;
+import io.holdfast.transport.wire.WireCodec;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -102,7 +102,7 @@ public final class RehearsalService extends RehearsalGrpc.RehearsalImplBase {
         try {
             fitting(request.getContext());
         } catch (RuntimeException e) {
-            reply.onError(Errors.fromHandler(e));
+            reply.onError(RpcErrors.fromHandler(e));
             return;
         }
         reply.onNext(HelloReply.newBuilder().setId(options.identity().id()).build());
@@ -111,7 +111,8 @@ public final class RehearsalService extends RehearsalGrpc.RehearsalImplBase {
 
     private void fitting(RequestContext context) {
         PeerIdentity.currentIn(ROLES, "a rehearsal");
-        ContextCheck.requireFitting(context, options.identity().cluster(), EpochNamespace.DRILL);
+        RequestContextCheck.requireFitting(
+                context, options.identity().cluster(), EpochNamespace.DRILL);
     }
 
     @Override
@@ -147,24 +148,24 @@ public final class RehearsalService extends RehearsalGrpc.RehearsalImplBase {
         } else if (e instanceof RemoteException.Refused storage) {
             // What the sandbox's storage said is as certain to our caller.
             call.onError(
-                    Errors.status(
+                    RpcErrors.status(
                             storage.code(),
                             String.valueOf(storage.getMessage()),
                             storage.next(),
                             null));
         } else if (e instanceof JobFailed) {
             call.onError(
-                    Errors.refused(
+                    RpcErrors.refused(
                             String.valueOf(e.getMessage()),
                             "Nothing of the sample is kept. Check that backup: holdfast verify --help"));
         } else {
-            call.onError(Errors.fromHandler(e));
+            call.onError(RpcErrors.fromHandler(e));
         }
     }
 
     private SampleReply guarded(SampleOrder order, Sample sample) throws IOException {
         if (!one.tryAcquire()) {
-            throw Errors.status(
+            throw RpcErrors.status(
                     ErrorDetail.Code.UNAVAILABLE,
                     "This agent restores another sample of a rehearsal",
                     "Try again when it has ended",
@@ -184,7 +185,7 @@ public final class RehearsalService extends RehearsalGrpc.RehearsalImplBase {
                     Long.MAX_VALUE,
                     coming ->
                             folder.toFile().getUsableSpace() - coming < quarter
-                                    || Spare.at(folder).inodes() < 0);
+                                    || RestoreSpaceBudget.at(folder).inodes() < 0);
             // It takes the rights of what was backed up, perhaps for everybody: those of this
             // folder stay.
             return sample.run(order, folder.resolve("sample"));
@@ -206,7 +207,7 @@ public final class RehearsalService extends RehearsalGrpc.RehearsalImplBase {
         long room = free / 2 - JobMonitor.MORE_BYTES;
         long entries = told.getBytes() > room ? 0 : (room - told.getBytes()) / ENTRY_BYTES;
         if (entries / 2 <= told.getFiles()) { // folders are not told of
-            throw Errors.status(
+            throw RpcErrors.status(
                     ErrorDetail.Code.FULL,
                     "A sample of %d bytes in %d files does not fit into half of the %d bytes that are free at %s"
                             .formatted(told.getBytes(), told.getFiles(), free, folder),
@@ -243,15 +244,15 @@ public final class RehearsalService extends RehearsalGrpc.RehearsalImplBase {
         }
 
         SampleReply run(SampleOrder order, Path folder) throws IOException {
-            UUID id = Wire.uuid(order.getSample(), "sample id");
-            ChunkId header = Wire.chunkId(order.getPieceHeader());
+            UUID id = WireCodec.uuid(order.getSample(), "sample id");
+            ChunkId header = WireCodec.chunkId(order.getPieceHeader());
             Identifier input = Identifier.parse(order.getInput());
             Epoch epoch = Epoch.decode(order.getContext().getEpoch());
-            String storageId = Tickets.read(order.getTicket()).getStorage();
+            String storageId = JobTickets.read(order.getTicket()).getStorage();
             StorageClient client =
                     new StorageClient(
                             options.storage().apply(input.endpoint(), storageId),
-                            () -> Wire.rehearsal(options.identity().cluster(), epoch),
+                            () -> WireCodec.rehearsal(options.identity().cluster(), epoch),
                             StorageClient.Options.DEFAULT);
             ClientKeys keys = options.keys();
             try (RemoteStorage storage =
@@ -260,7 +261,7 @@ public final class RehearsalService extends RehearsalGrpc.RehearsalImplBase {
                 RestoreJob.Spec spec =
                         new RestoreJob.Spec(
                                 id,
-                                Wire.uuid(order.getPiece(), "piece id"),
+                                WireCodec.uuid(order.getPiece(), "piece id"),
                                 header,
                                 io.holdfast.agent.files.PathBytes.of(folder.toAbsolutePath()),
                                 List.of(),
@@ -269,14 +270,14 @@ public final class RehearsalService extends RehearsalGrpc.RehearsalImplBase {
                 RestoreJob.Result restored =
                         new RestoreJob(spec, piece -> piece.open(keys), storage, monitor).run();
                 long chunks =
-                        new RestoredCheck(keys, storage, monitor, this::problem)
+                        new RestoreVerifier(keys, storage, monitor, this::problem)
                                 .run(header, folder);
                 List<DumpCheck> dumps = List.of();
                 if (problems().isEmpty()) {
                     try (PieceReader piece =
                             PieceReader.open(storage, sealed -> sealed.open(keys), header)) {
                         dumps =
-                                new DumpChecks(options.folder().resolveSibling(""))
+                                new DumpLoadCheck(options.folder().resolveSibling(""))
                                         .run(piece, folder, false, monitor);
                     }
                 }

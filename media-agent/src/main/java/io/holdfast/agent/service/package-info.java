@@ -4,7 +4,7 @@
  * <p>{@link io.holdfast.agent.AgentMain} starts it from an {@link io.holdfast.agent.config.AgentConfig};
  * {@link io.holdfast.agent.service.MediaAgentService} takes orders from the cluster's servers (the contract
  * is {@code agent.proto}) and gives each to the {@link io.holdfast.agent.method.Method} that it names. Outcomes are kept
- * in the {@link io.holdfast.agent.service.JobBook} until the server has acknowledged them.
+ * in the {@link io.holdfast.agent.service.JobStateStore} until the server has acknowledged them.
  */
 @NullMarked
 package io.holdfast.agent.service;

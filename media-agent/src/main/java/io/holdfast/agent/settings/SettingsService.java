@@ -2,8 +2,8 @@ package io.holdfast.agent.settings;
 
 import io.grpc.StatusRuntimeException;
 import io.grpc.stub.StreamObserver;
-import io.holdfast.agent.orders.Grants;
-import io.holdfast.agent.orders.GroupOrders;
+import io.holdfast.agent.orders.GroupRestoreOrders;
+import io.holdfast.agent.orders.ReadGrants;
 import io.holdfast.agent.piece.PieceKey;
 import io.holdfast.agent.proto.v1.ErrorDetail;
 import io.holdfast.agent.proto.v1.Grant;
@@ -20,11 +20,11 @@ import io.holdfast.common.DurableFile;
 import io.holdfast.standard.FormatException;
 import io.holdfast.standard.Json;
 import io.holdfast.standard.JsonView;
-import io.holdfast.transport.auth.ContextCheck;
+import io.holdfast.transport.auth.RequestContextCheck;
 import io.holdfast.transport.tls.PeerIdentity;
 import io.holdfast.transport.tls.TlsMaterial;
-import io.holdfast.transport.wire.Errors;
 import io.holdfast.transport.wire.RemoteException;
+import io.holdfast.transport.wire.RpcErrors;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.FileSystemException;
@@ -51,8 +51,8 @@ public final class SettingsService extends SettingsGrpc.SettingsImplBase {
 
     private static final int TURN_SECONDS = 10;
 
-    private final ContextCheck check;
-    private final SettingsDevice device;
+    private final RequestContextCheck check;
+    private final DeviceSettingsHandler device;
     private final Path config;
     private final ReentrantLock turn = new ReentrantLock(true);
 
@@ -60,46 +60,46 @@ public final class SettingsService extends SettingsGrpc.SettingsImplBase {
     public SettingsService(
             TlsMaterial tls,
             Supplier<ClientKeys> keys,
-            ContextCheck check,
+            RequestContextCheck check,
             Path dataDir,
             InstantSource clock) {
         this.check = check;
-        this.config = dataDir.resolve(Adapters.FILE);
+        this.config = dataDir.resolve(SettingsAdapterFactory.FILE);
         this.device =
-                new SettingsDevice(
+                new DeviceSettingsHandler(
                         keys,
                         new Certified(keys.get().client(), tls),
                         new Note(dataDir.resolve("settings-order")),
                         clock);
     }
 
-    record Certified(UUID client, TlsMaterial tls) implements SettingsDevice.Trust {
+    record Certified(UUID client, TlsMaterial tls) implements DeviceSettingsHandler.Trust {
         @Override
-        public GroupOrders.Agreement key() {
-            return GroupOrders.Agreement.of(tls.key());
+        public GroupRestoreOrders.Agreement key() {
+            return GroupRestoreOrders.Agreement.of(tls.key());
         }
 
         @Override
-        public GroupOrders.Terms verify(GroupOrder order) throws WrongKey {
-            return GroupOrders.verify(order, tls);
+        public GroupRestoreOrders.Terms verify(GroupOrder order) throws WrongKey {
+            return GroupRestoreOrders.verify(order, tls);
         }
 
         @Override
         public PieceKey open(Grant grant) {
-            return Grants.operatorsKey(grant, tls);
+            return ReadGrants.operatorsKey(grant, tls);
         }
     }
 
-    record Note(Path file) implements SettingsDevice.Memory {
+    record Note(Path file) implements DeviceSettingsHandler.OrderStore {
         @Override
-        public Optional<SettingsDevice.Obeyed> last() throws IOException {
+        public Optional<DeviceSettingsHandler.Obeyed> last() throws IOException {
             if (Files.notExists(file)) {
                 return Optional.empty();
             }
             try {
                 JsonView note = Json.parse(Files.readString(file)).view();
                 return Optional.of(
-                        new SettingsDevice.Obeyed(
+                        new DeviceSettingsHandler.Obeyed(
                                 note.uuid("job"),
                                 Instant.parse(note.string("end")),
                                 note.bool("changed")));
@@ -109,7 +109,7 @@ public final class SettingsService extends SettingsGrpc.SettingsImplBase {
         }
 
         @Override
-        public void keep(SettingsDevice.Obeyed order) throws RemoteException {
+        public void keep(DeviceSettingsHandler.Obeyed order) throws RemoteException {
             Json note =
                     Json.object()
                             .put("job", order.job())
@@ -136,7 +136,7 @@ public final class SettingsService extends SettingsGrpc.SettingsImplBase {
     }
 
     private interface Call<T> {
-        T on(Adapter adapter) throws IOException;
+        T on(SettingsAdapter adapter) throws IOException;
     }
 
     private <T> void answer(RequestContext context, StreamObserver<T> reply, Call<T> call) {
@@ -164,24 +164,24 @@ public final class SettingsService extends SettingsGrpc.SettingsImplBase {
         try {
             // Within the turn: a call that has waited must not write behind one of a later epoch.
             check.accept(context);
-            return call.on(Adapters.load(config));
+            return call.on(SettingsAdapterFactory.load(config));
         } finally {
             turn.unlock();
         }
     }
 
-    /** A failure of a {@link SettingsDevice}, as its caller must understand it. */
+    /** A failure of a {@link DeviceSettingsHandler}, as its caller must understand it. */
     public static StatusRuntimeException told(Exception e) {
         String message = String.valueOf(e.getMessage());
         return switch (e) {
             case RemoteException.Unavailable _ ->
-                    Errors.status(ErrorDetail.Code.UNAVAILABLE, message, "", null);
+                    RpcErrors.status(ErrorDetail.Code.UNAVAILABLE, message, "", null);
             case RemoteException.Unknown _ ->
-                    Errors.status(ErrorDetail.Code.CODE_UNSPECIFIED, message, "", null);
+                    RpcErrors.status(ErrorDetail.Code.CODE_UNSPECIFIED, message, "", null);
             case FileSystemException _ ->
-                    Errors.refused(e.getClass().getSimpleName() + ": " + message, "");
-            case IOException _ -> Errors.refused(message, "");
-            default -> Errors.fromHandler(e);
+                    RpcErrors.refused(e.getClass().getSimpleName() + ": " + message, "");
+            case IOException _ -> RpcErrors.refused(message, "");
+            default -> RpcErrors.fromHandler(e);
         };
     }
 }

@@ -2,7 +2,7 @@ package io.holdfast.agent.database;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.holdfast.agent.database.Client.Backup;
+import io.holdfast.agent.database.ClientMachine.Backup;
 import io.holdfast.agent.proto.v1.RestoreOrder;
 import java.io.IOException;
 import java.net.ServerSocket;
@@ -20,7 +20,7 @@ import org.junit.jupiter.api.Timeout;
 abstract class DatabaseServers {
     static final String PG =
             "PATH=$(ls -d /usr/lib/postgresql/*/bin | tail -1):$PATH; runuser -u postgres -- ";
-    static Client client;
+    static ClientMachine client;
     static int port;
 
     private static boolean hasPostgres;
@@ -28,7 +28,7 @@ abstract class DatabaseServers {
 
     @BeforeAll
     static void startClient() throws Exception {
-        client = new Client();
+        client = new ClientMachine();
         hasPostgres = false;
         hasMariaDb = false;
     }
@@ -85,7 +85,7 @@ abstract class DatabaseServers {
 
     @AfterAll
     static void stop() throws Exception {
-        try (Client _ = client) {
+        try (ClientMachine _ = client) {
             if (hasPostgres) {
                 client.sh(PG + "pg_ctl stop -s -m immediate -D pg || true");
             }
@@ -147,7 +147,7 @@ abstract class DatabaseServers {
         for (boolean dryRun : List.of(true, false)) {
             strangers.forEach((why, how) ->
                     assertThat(
-                                    Client.failed(
+                                    ClientMachine.failed(
                                             client.restore(
                                                     backup,
                                                     target,
@@ -170,7 +170,7 @@ abstract class DatabaseServers {
         List<String> own = all.stream().filter(name -> !name.equals("next door")).toList();
         for (boolean dryRun : List.of(true, false)) {
             assertThat(
-                            Client.failed(
+                            ClientMachine.failed(
                                     client.restore(
                                             backup,
                                             target,
@@ -182,7 +182,7 @@ abstract class DatabaseServers {
                     .contains("other databases (next door)", ",shared");
         }
         assertThat(
-                        Client.failed(
+                        ClientMachine.failed(
                                 client.restore(
                                         backup,
                                         target,
@@ -193,7 +193,7 @@ abstract class DatabaseServers {
                 .as("another client's databases may have the same names")
                 .contains("other databases");
         assertNothingIsLeft();
-        Client.complete(
+        ClientMachine.complete(
                 client.restore(
                         backup,
                         target,

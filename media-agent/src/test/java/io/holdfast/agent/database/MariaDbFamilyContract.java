@@ -1,11 +1,11 @@
 package io.holdfast.agent.database;
 
-import static io.holdfast.agent.database.Client.complete;
-import static io.holdfast.agent.database.Client.failed;
-import static io.holdfast.agent.database.MariaDb.quoted;
+import static io.holdfast.agent.database.ClientMachine.complete;
+import static io.holdfast.agent.database.ClientMachine.failed;
+import static io.holdfast.agent.database.MariaDbInstance.quoted;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.holdfast.agent.database.Client.Backup;
+import io.holdfast.agent.database.ClientMachine.Backup;
 import io.holdfast.agent.proto.v1.LogLine;
 import io.holdfast.agent.proto.v1.Outcome;
 import io.holdfast.agent.service.AgentFixture;
@@ -112,7 +112,7 @@ abstract class MariaDbFamilyContract extends DatabaseServers {
     }
 
     static AgentFixture.Run overwrite(Backup backup, String database) {
-        return client.restore(backup, as("admin", database), Client::overwrite);
+        return client.restore(backup, as("admin", database), ClientMachine::overwrite);
     }
 
     static String warnings(AgentFixture.Run run) {
@@ -252,14 +252,14 @@ abstract class MariaDbFamilyContract extends DatabaseServers {
         assertDump("part", live);
 
         String skipping = as("admin", "part") + ",skip-failed";
-        assertThat(warnings(client.restore(edited, skipping, Client::overwrite)))
+        assertThat(warnings(client.restore(edited, skipping, ClientMachine::overwrite)))
                 .contains("view far", "view above", "table odd", "table checked")
                 .contains("trigger tr", "procedure p", "event e");
         assertThat(sql("USE part; SHOW TABLES; SELECT x FROM near; CALL q()"))
                 .isEqualTo("good\nnear\n1\n1");
 
         Backup useless = editedBackup("part", "s/ENGINE=/unknown /");
-        assertThat(failed(client.restore(useless, skipping, Client::overwrite)))
+        assertThat(failed(client.restore(useless, skipping, ClientMachine::overwrite)))
                 .contains("no table");
         assertThat(sql("SELECT x FROM part.near")).isEqualTo("1");
     }

@@ -1,17 +1,17 @@
 package io.holdfast.agent.database;
 
-import static io.holdfast.agent.database.Client.complete;
-import static io.holdfast.agent.database.Client.failed;
+import static io.holdfast.agent.database.ClientMachine.complete;
+import static io.holdfast.agent.database.ClientMachine.failed;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import io.holdfast.agent.database.Client.Backup;
+import io.holdfast.agent.database.ClientMachine.Backup;
 import io.holdfast.agent.proto.v1.Outcome;
 import io.holdfast.agent.service.TestKeys;
 import io.holdfast.chunk.ChunkId;
 import io.holdfast.chunk.ClientKeys;
 import io.holdfast.chunk.Frame;
-import io.holdfast.transport.wire.Wire;
+import io.holdfast.transport.wire.WireCodec;
 import java.io.IOException;
 import java.security.SecureRandom;
 import java.time.Instant;
@@ -85,7 +85,7 @@ class MariaDbIT extends DatabaseServers {
                                 client.restore(
                                         forged("CREATE TABLE t (x INT); nonsense;"),
                                         "mariadb://live",
-                                        Client::overwrite)))
+                                        ClientMachine::overwrite)))
                 .contains("nonsense");
         assertThat(whole("live")).isEqualTo(is);
 
@@ -98,7 +98,12 @@ class MariaDbIT extends DatabaseServers {
                 "case \"$*\" in *--database=live*) sed 's/CREATE OR REPLACE ALGORITHM/nonsense/';; *) cat; esac | /usr/bin/mariadb \"$@\"");
         client.sh(
                 "(cat agent/databases/mariadb.conf; echo programs = $PWD/flaky) > agent/databases/mariadb@flaky.conf");
-        assertThat(failed(client.restore(good, "mariadb://live?server:flaky", Client::overwrite)))
+        assertThat(
+                        failed(
+                                client.restore(
+                                        good,
+                                        "mariadb://live?server:flaky",
+                                        ClientMachine::overwrite)))
                 .contains("nonsense");
         assertThat(whole("live")).isEqualTo(is);
         assertThat(maria("live", "SHOW TABLES"))
@@ -106,11 +111,11 @@ class MariaDbIT extends DatabaseServers {
                 .doesNotContain("holdfast");
         assertNothingIsLeft();
 
-        complete(client.restore(good, "mariadb://live", Client::overwrite));
+        complete(client.restore(good, "mariadb://live", ClientMachine::overwrite));
         assertThat(whole("live")).isEqualTo(was);
         assertThat(maria("live", "SHOW TABLES")).doesNotContain("later");
         assertNothingIsLeft();
-        assertThatThrownBy(() -> client.restore(good, "mariadb://mysql", Client::overwrite))
+        assertThatThrownBy(() -> client.restore(good, "mariadb://mysql", ClientMachine::overwrite))
                 .hasMessageContaining("server's own");
     }
 
@@ -236,7 +241,8 @@ class MariaDbIT extends DatabaseServers {
             client.fixture.keys = shared;
         }
 
-        Deque<ChunkId> frames = new ArrayDeque<>(List.of(Wire.chunkId(second.getPieceHeader())));
+        Deque<ChunkId> frames =
+                new ArrayDeque<>(List.of(WireCodec.chunkId(second.getPieceHeader())));
         while (!frames.isEmpty()) {
             byte[] frame = client.fixture.store.read(frames.pop());
             Frame.Header header = Frame.parse(frame, 0, frame.length);
@@ -309,7 +315,8 @@ class MariaDbIT extends DatabaseServers {
         } finally {
             maria("", "SET GLOBAL event_scheduler = OFF");
         }
-        var inPlace = client.restore(second, "mariadb://ev?until:" + moment, Client::overwrite);
+        var inPlace =
+                client.restore(second, "mariadb://ev?until:" + moment, ClientMachine::overwrite);
         assertThat(inPlace.log.toString()).contains("removed their definer: comment.");
         assertThat(inPlace.outcome.getMessage())
                 .isEqualTo("Database ev is replaced as it was before " + moment);
@@ -331,12 +338,13 @@ class MariaDbIT extends DatabaseServers {
                                     client.restore(
                                             backup,
                                             "mariadb://r",
-                                            order -> Client.overwrite(order.setDryRun(dry)))))
+                                            order ->
+                                                    ClientMachine.overwrite(order.setDryRun(dry)))))
                     .contains("kin.c (k) to a", "drop these keys");
         }
         assertNothingIsLeft();
         maria("", "SET foreign_key_checks = 0; DROP DATABASE r; CREATE DATABASE r");
-        complete(client.restore(backup, "mariadb://r", Client::overwrite));
+        complete(client.restore(backup, "mariadb://r", ClientMachine::overwrite));
         assertThat(maria("kin", "INSERT INTO c VALUES (1); SHOW CREATE TABLE c"))
                 .contains("`r`.`a`");
     }

@@ -1,10 +1,10 @@
 package io.holdfast.agent.database;
 
-import static io.holdfast.agent.database.Client.complete;
-import static io.holdfast.agent.database.Client.failed;
+import static io.holdfast.agent.database.ClientMachine.complete;
+import static io.holdfast.agent.database.ClientMachine.failed;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.holdfast.agent.database.Client.Backup;
+import io.holdfast.agent.database.ClientMachine.Backup;
 import io.holdfast.agent.proto.v1.LogLine;
 import io.holdfast.agent.proto.v1.Outcome;
 import java.io.IOException;
@@ -53,7 +53,8 @@ class MariaDbLogsIT extends DatabaseServers {
         assertThat(maria("diary", "SHOW TABLES"))
                 .as("no statement of the log hits the original")
                 .isEqualTo("anew");
-        complete(client.restore(second, "mariadb://diary?until:" + whole, Client::overwrite));
+        complete(
+                client.restore(second, "mariadb://diary?until:" + whole, ClientMachine::overwrite));
         assertThat(maria("diary", "SELECT * FROM t; SELECT * FROM other.t"))
                 .isEqualTo("first\t5\nsecond\t5\nthird\t5\nonce");
         assertNothingIsLeft();
@@ -97,7 +98,9 @@ class MariaDbLogsIT extends DatabaseServers {
         maria("", "DROP TABLE quiet.t");
         Backup second = client.after(first, "mariadb://quiet").complete();
 
-        complete(client.restore(second, "mariadb://quiet?until:" + moment, Client::overwrite));
+        complete(
+                client.restore(
+                        second, "mariadb://quiet?until:" + moment, ClientMachine::overwrite));
 
         assertThat(maria("quiet", "CALL p(); SHOW TABLES")).isEqualTo("t");
     }
@@ -265,7 +268,7 @@ class MariaDbLogsIT extends DatabaseServers {
         Backup second = client.after(first, "mariadb://bank").complete();
 
         Outcome run =
-                client.restore(second, "mariadb://bank2?until:" + moment, Client::overwrite)
+                client.restore(second, "mariadb://bank2?until:" + moment, ClientMachine::overwrite)
                         .outcome;
         maria(
                 "",

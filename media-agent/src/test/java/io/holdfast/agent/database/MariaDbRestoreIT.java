@@ -1,13 +1,13 @@
 package io.holdfast.agent.database;
 
-import static io.holdfast.agent.database.Client.complete;
-import static io.holdfast.agent.database.Client.failed;
+import static io.holdfast.agent.database.ClientMachine.complete;
+import static io.holdfast.agent.database.ClientMachine.failed;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.holdfast.agent.database.Client.Backup;
+import io.holdfast.agent.database.ClientMachine.Backup;
 import io.holdfast.agent.piece.JobMonitor;
-import io.holdfast.agent.stream.Program;
-import io.holdfast.agent.stream.Running;
+import io.holdfast.agent.stream.ExternalProgram;
+import io.holdfast.agent.stream.RunningProgram;
 import java.io.IOException;
 import java.time.Instant;
 import org.junit.jupiter.api.BeforeAll;
@@ -49,10 +49,11 @@ class MariaDbRestoreIT extends MariaDbFamilyContract {
                 "sed 's/lock_wait_timeout = 60/lock_wait_timeout = 1/' | /usr/bin/mariadb \"$@\"");
         client.sh(
                 "(cat agent/databases/mariadb.conf; echo programs = $PWD/hasty) > agent/databases/mariadb@hasty.conf");
-        Program session =
-                Program.of("mariadb", "--no-defaults", "-nNS", client.dir + "/maria.sock", "busy");
+        ExternalProgram session =
+                ExternalProgram.of(
+                        "mariadb", "--no-defaults", "-nNS", client.dir + "/maria.sock", "busy");
 
-        try (Running application = session.start(new JobMonitor((_, _, _) -> {}))) {
+        try (RunningProgram application = session.start(new JobMonitor((_, _, _) -> {}))) {
             application.tell("BEGIN; SELECT COUNT(*) FROM child;\n");
             assertThat(application.line()).isEqualTo("0");
             assertThat(
@@ -60,7 +61,7 @@ class MariaDbRestoreIT extends MariaDbFamilyContract {
                                     client.restore(
                                             backup,
                                             as("hasty", "busy") + ",skip-failed",
-                                            Client::overwrite)))
+                                            ClientMachine::overwrite)))
                     .contains("Lock wait");
         }
 

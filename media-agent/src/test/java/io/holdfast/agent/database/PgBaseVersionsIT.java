@@ -1,13 +1,13 @@
 package io.holdfast.agent.database;
 
-import static io.holdfast.agent.database.Client.complete;
-import static io.holdfast.agent.database.Client.failed;
+import static io.holdfast.agent.database.ClientMachine.complete;
+import static io.holdfast.agent.database.ClientMachine.failed;
 import static io.holdfast.agent.database.PgTestServer.NEWEST;
 import static io.holdfast.agent.database.PgTestServer.OLDEST;
 import static io.holdfast.agent.database.PostgresVersionsIT.warnings;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.holdfast.agent.database.Client.Backup;
+import io.holdfast.agent.database.ClientMachine.Backup;
 import java.io.IOException;
 import java.time.Instant;
 import org.junit.jupiter.api.Test;

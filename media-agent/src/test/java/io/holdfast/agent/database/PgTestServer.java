@@ -13,10 +13,10 @@ final class PgTestServer implements AutoCloseable {
     static final String NEWEST = "18";
 
     final String name;
-    private final Client client;
+    private final ClientMachine client;
     private final String version;
 
-    private PgTestServer(Client client, String version, String name) {
+    private PgTestServer(ClientMachine client, String version, String name) {
         this.client = client;
         this.version = version;
         this.name = name;
@@ -37,7 +37,8 @@ final class PgTestServer implements AutoCloseable {
     }
 
     /** Creates and starts an empty server. */
-    static PgTestServer create(Client client, String version, String... initdb) throws IOException {
+    static PgTestServer create(ClientMachine client, String version, String... initdb)
+            throws IOException {
         String name = "pg" + UUID.randomUUID().toString().substring(0, 8);
         new PgTestServer(client, version, name)
                 .run(
@@ -64,7 +65,8 @@ final class PgTestServer implements AutoCloseable {
     }
 
     /** Starts a server on an existing data folder. */
-    static PgTestServer start(Client client, String version, String folder) throws IOException {
+    static PgTestServer start(ClientMachine client, String version, String folder)
+            throws IOException {
         PgTestServer server = new PgTestServer(client, version, folder);
         client.sh("install -d -o postgres " + folder + ".run");
         server.run(

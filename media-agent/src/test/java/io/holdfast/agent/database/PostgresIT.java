@@ -1,11 +1,11 @@
 package io.holdfast.agent.database;
 
-import static io.holdfast.agent.database.Client.complete;
-import static io.holdfast.agent.database.Client.failed;
+import static io.holdfast.agent.database.ClientMachine.complete;
+import static io.holdfast.agent.database.ClientMachine.failed;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import io.holdfast.agent.database.Client.Backup;
+import io.holdfast.agent.database.ClientMachine.Backup;
 import io.holdfast.agent.proto.v1.CancelRequest;
 import io.holdfast.agent.proto.v1.JobOrder;
 import io.holdfast.agent.proto.v1.LogLine;
@@ -96,7 +96,7 @@ class PostgresIT extends DatabaseServers {
 
         assertThat(failed(client.restore(good, "postgres://live")))
                 .contains("exists", "--overwrite");
-        assertThat(failed(client.restore(bad, "postgres://live", Client::overwrite)))
+        assertThat(failed(client.restore(bad, "postgres://live", ClientMachine::overwrite)))
                 .contains("check constraint");
         assertThat(pg("live", "TABLE t")).isEqualTo("new");
         assertNothingIsLeft();
@@ -105,7 +105,7 @@ class PostgresIT extends DatabaseServers {
         while (pg("postgres", "SELECT 1 FROM pg_stat_activity WHERE datname = 'live'").isEmpty()) {
             Thread.sleep(50);
         }
-        complete(client.restore(good, "postgres://live", Client::overwrite));
+        complete(client.restore(good, "postgres://live", ClientMachine::overwrite));
         assertThat(pg("live", "TABLE t")).isEqualTo("old");
         assertNothingIsLeft();
         assertThat(failed(client.backup("postgres://none").run())).contains("no database none");
@@ -231,7 +231,7 @@ class PostgresIT extends DatabaseServers {
                                 client.restore(
                                         second,
                                         "pgbase://" + client.dir + "/pg",
-                                        Client::overwrite)))
+                                        ClientMachine::overwrite)))
                 .contains("not empty");
         complete(client.restore(second, target + "?until:" + moment));
         assertThat(diaryOf("then")).isEqualTo("first\nsecond");
@@ -303,7 +303,7 @@ class PostgresIT extends DatabaseServers {
                 client.restoreOrder(
                         client.backup("postgres://slow").complete(),
                         "postgres://slow",
-                        Client::overwrite);
+                        ClientMachine::overwrite);
         cancelAsleep(order);
         assertThat(pg("slow", "TABLE t")).isEqualTo("1");
         assertNothingIsLeft();

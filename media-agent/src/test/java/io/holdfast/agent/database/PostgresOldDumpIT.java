@@ -4,7 +4,7 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.holdfast.agent.method.Parameters;
-import io.holdfast.agent.stream.Program;
+import io.holdfast.agent.stream.ExternalProgram;
 import io.holdfast.agent.stream.StreamMethod;
 import io.holdfast.standard.Identifier;
 import java.util.List;
@@ -25,14 +25,14 @@ class PostgresOldDumpIT {
         }
 
         @Override
-        public Dumping dump(Identifier input) {
+        public Dumper dump(Identifier input) {
             return dump -> {
                 dump.note("encoding", "UTF8");
                 dump.note("collate", "C.UTF-8");
                 dump.note("ctype", "C.UTF-8");
                 dump.add(
                         "dump.pgdump",
-                        Program.of(
+                        ExternalProgram.of(
                                 PgTestServer.programs(PgTestServer.DEBIAN) + "/pg_dump",
                                 "-Fc",
                                 "-Z0",
@@ -56,14 +56,14 @@ class PostgresOldDumpIT {
         }
 
         @Override
-        public Loading load(Identifier output) {
+        public Loader load(Identifier output) {
             throw new UnsupportedOperationException();
         }
     }
 
     @Test
     void itRestoresInItsTablespaceAndOnANewServer() throws Exception {
-        try (Client client = new Client(new OldLayout("old", "0.2"));
+        try (ClientMachine client = new ClientMachine(new OldLayout("old", "0.2"));
                 var old = PgTestServer.create(client, PgTestServer.DEBIAN);
                 var fresh = PgTestServer.create(client, PgTestServer.DEBIAN)) {
             old.createTablespace("big");
@@ -73,10 +73,11 @@ class PostgresOldDumpIT {
                     "CREATE ROLE keeper; CREATE DATABASE shop OWNER keeper TABLESPACE big; ALTER DATABASE shop SET work_mem = '7MB'");
             old.sql("shop", "CREATE TABLE t TABLESPACE fast AS SELECT 7 AS n");
             String original = old.dump("shop");
-            Client.Backup backup =
+            ClientMachine.Backup backup =
                     client.backup("old://" + client.dir + "/" + old.name + ".run").complete();
 
-            Client.complete(client.restore(backup, old.source("shop"), Client::overwrite));
+            ClientMachine.complete(
+                    client.restore(backup, old.source("shop"), ClientMachine::overwrite));
             assertThat(old.dump("shop")).isEqualTo(original);
             assertThat(PostgresVersionsIT.warnings(client.restore(backup, fresh.source("shop"))))
                     .contains("Role keeper", "Tablespace fast");

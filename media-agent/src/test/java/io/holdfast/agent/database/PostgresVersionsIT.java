@@ -1,13 +1,13 @@
 package io.holdfast.agent.database;
 
-import static io.holdfast.agent.database.Client.complete;
-import static io.holdfast.agent.database.Client.failed;
+import static io.holdfast.agent.database.ClientMachine.complete;
+import static io.holdfast.agent.database.ClientMachine.failed;
 import static io.holdfast.agent.database.PgTestServer.DEBIAN;
 import static io.holdfast.agent.database.PgTestServer.NEWEST;
 import static io.holdfast.agent.database.PgTestServer.OLDEST;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.holdfast.agent.database.Client.Backup;
+import io.holdfast.agent.database.ClientMachine.Backup;
 import io.holdfast.agent.proto.v1.LogLine;
 import io.holdfast.agent.proto.v1.Outcome;
 import io.holdfast.agent.proto.v1.RestoreOrder;
@@ -47,7 +47,7 @@ class PostgresVersionsIT extends DatabaseServers {
     }
 
     private static void dryRun(RestoreOrder.Builder order) {
-        Client.overwrite(order.setDryRun(true));
+        ClientMachine.overwrite(order.setDryRun(true));
     }
 
     @ParameterizedTest
@@ -67,7 +67,7 @@ class PostgresVersionsIT extends DatabaseServers {
             assertThat(fresh.sql("library webapp", "TABLE titles")).isEqualTo("Emma!");
 
             old.sql("library", "DROP SCHEMA loans CASCADE");
-            complete(client.restore(backup, old.source("library"), Client::overwrite));
+            complete(client.restore(backup, old.source("library"), ClientMachine::overwrite));
             assertThat(old.dump("library")).isEqualTo(original);
         }
     }
@@ -119,7 +119,7 @@ class PostgresVersionsIT extends DatabaseServers {
             String original = server.dump("postgres");
             Backup backup = client.backup(server.source("postgres")).complete();
             server.sql("postgres", "DELETE FROM t");
-            complete(client.restore(backup, server.source("postgres"), Client::overwrite));
+            complete(client.restore(backup, server.source("postgres"), ClientMachine::overwrite));
             assertThat(server.dump("postgres")).isEqualTo(original);
 
             server.sql("template1", "DROP DATABASE postgres");
@@ -140,7 +140,8 @@ class PostgresVersionsIT extends DatabaseServers {
             Backup byNewer = client.backup(server.source("library"));
 
             for (Backup backup : List.of(byOwnPrograms, byNewer)) {
-                complete(client.restore(backup, server.source("library"), Client::overwrite));
+                complete(
+                        client.restore(backup, server.source("library"), ClientMachine::overwrite));
                 assertThat(server.dump("library")).isEqualTo(original);
             }
             assertThat(warnings(byNewer.run())).contains("pg_dump 18 is newer");
@@ -172,7 +173,12 @@ class PostgresVersionsIT extends DatabaseServers {
             Backup backup = client.backup(server.source("shop")).complete();
             server.sql("shop", "DROP INDEX by_f; UPDATE t SET n = 2");
 
-            assertThat(failed(client.restore(backup, server.source("shop"), Client::overwrite)))
+            assertThat(
+                            failed(
+                                    client.restore(
+                                            backup,
+                                            server.source("shop"),
+                                            ClientMachine::overwrite)))
                     .contains("INDEX by_f", "division by zero", "skip-failed");
             assertThat(
                             server.sql(
@@ -185,7 +191,7 @@ class PostgresVersionsIT extends DatabaseServers {
                                     client.restore(
                                             backup,
                                             server.source("shop") + ",skip-failed",
-                                            Client::overwrite)))
+                                            ClientMachine::overwrite)))
                     .contains("INDEX by_f", "is kept as holdfast_old_");
             assertThat(server.sql("shop", "TABLE t")).isEqualTo("1");
         }
@@ -206,7 +212,7 @@ class PostgresVersionsIT extends DatabaseServers {
                                     client.restore(
                                             backup,
                                             server.source("postgres") + ",skip-failed",
-                                            Client::overwrite)))
+                                            ClientMachine::overwrite)))
                     .contains("connection");
             assertThat(server.sql("postgres", "TABLE t")).isEqualTo("1");
         }
@@ -224,7 +230,7 @@ class PostgresVersionsIT extends DatabaseServers {
                             "CHECKPOINT; UPDATE pg_database SET datconnlimit = -2 WHERE datname = 'library' RETURNING oid");
             client.sh("rm " + server.name + "/base/" + oid + "/*");
 
-            complete(client.restore(backup, server.source("library"), Client::overwrite));
+            complete(client.restore(backup, server.source("library"), ClientMachine::overwrite));
             assertThat(server.dump("library")).isEqualTo(original);
         }
     }
@@ -246,7 +252,7 @@ class PostgresVersionsIT extends DatabaseServers {
                         client.restore(
                                 client.backup(server.source("sorted")).complete(),
                                 server.source("sorted"),
-                                Client::overwrite));
+                                ClientMachine::overwrite));
                 assertThat(server.dump("sorted")).isEqualTo(original);
                 server.sql("postgres", "DROP DATABASE sorted");
             }
@@ -265,7 +271,7 @@ class PostgresVersionsIT extends DatabaseServers {
             String original = old.dump("scans");
             Backup backup = client.backup(old.source("scans")).complete();
 
-            complete(client.restore(backup, old.source("scans"), Client::overwrite));
+            complete(client.restore(backup, old.source("scans"), ClientMachine::overwrite));
             assertThat(old.dump("scans")).isEqualTo(original);
             assertThat(
                             warnings(

@@ -1,10 +1,10 @@
 package io.holdfast.agent.database;
 
-import static io.holdfast.agent.database.Client.complete;
-import static io.holdfast.agent.database.Client.failed;
+import static io.holdfast.agent.database.ClientMachine.complete;
+import static io.holdfast.agent.database.ClientMachine.failed;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.holdfast.agent.database.Client.Backup;
+import io.holdfast.agent.database.ClientMachine.Backup;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.util.List;
@@ -39,7 +39,7 @@ class SqliteIT extends DatabaseServers {
             client.sh("sqlite3 " + journal + " 'DELETE FROM t'");
 
             for (String target : List.of(journal, journal + "-copy")) {
-                complete(client.restore(backup, source(target), Client::overwrite));
+                complete(client.restore(backup, source(target), ClientMachine::overwrite));
                 assertThat(client.sh("sqlite3 " + target + " 'SELECT * FROM t'")).isEqualTo("7");
             }
         }
@@ -84,7 +84,7 @@ class SqliteIT extends DatabaseServers {
             client.sh(damage + "; chmod 640 app/db");
 
             assertThat(
-                            client.restore(backup, source("app/db"), Client::overwrite)
+                            client.restore(backup, source("app/db"), ClientMachine::overwrite)
                                     .outcome
                                     .getMessage())
                     .endsWith("is replaced");

@@ -1,11 +1,11 @@
 package io.holdfast.agent.database;
 
-import static io.holdfast.agent.database.Client.complete;
-import static io.holdfast.agent.database.Client.failed;
+import static io.holdfast.agent.database.ClientMachine.complete;
+import static io.holdfast.agent.database.ClientMachine.failed;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import io.holdfast.agent.database.Client.Backup;
+import io.holdfast.agent.database.ClientMachine.Backup;
 import io.holdfast.agent.proto.v1.Outcome;
 import java.io.IOException;
 import java.nio.ByteBuffer;
@@ -60,7 +60,7 @@ class StreamsIT extends DatabaseServers {
             }
             client.sh(sqlite + " 'DELETE FROM a'");
             assertThat(failed(client.restore(backup, source))).contains("exists");
-            complete(client.restore(backup, source, Client::overwrite));
+            complete(client.restore(backup, source, ClientMachine::overwrite));
             assertThat(client.sh(sqlite + " 'SELECT count(*) FROM a'")).isEqualTo("20000");
         }
         assertThat(client.sh("stat -c '%U %a' app/* | sort -u; ls app"))
@@ -94,7 +94,7 @@ class StreamsIT extends DatabaseServers {
         Backup backup = client.backup(source).complete();
         complete(client.restore(backup, source + "-own"));
         complete(client.restore(backup, source + "-foreign", client::foreign));
-        complete(client.restore(backup, source + "-own", Client::overwrite));
+        complete(client.restore(backup, source + "-own", ClientMachine::overwrite));
         assertThat(proof).doesNotExist();
     }
 
@@ -132,7 +132,7 @@ class StreamsIT extends DatabaseServers {
         Backup backup = client.backup(his + "b").complete();
         for (String name : new String[] {"up/hers", "link", "a", "down/../b"}) {
             assertThat(failed(client.backup(his + name).run())).contains("symlink");
-            assertThat(failed(client.restore(backup, his + name, Client::overwrite)))
+            assertThat(failed(client.restore(backup, his + name, ClientMachine::overwrite)))
                     .contains("symlink");
         }
         for (String name : new String[] {"/hers", "/hers\0-mj0123459AB"}) {
@@ -230,7 +230,9 @@ class StreamsIT extends DatabaseServers {
         assertThat(
                         failed(
                                 client.restore(
-                                        backup, "files:///link?IP:10.10.11.99", Client::overwrite)))
+                                        backup,
+                                        "files:///link?IP:10.10.11.99",
+                                        ClientMachine::overwrite)))
                 .contains("symlink");
         complete(client.restore(backup, "files:///copy?IP:10.10.11.99"));
         complete(client.restore(backup, "files:///granted?IP:10.10.11.99", client::foreign));

@@ -4,7 +4,7 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import io.holdfast.agent.find.NameIndex;
+import io.holdfast.agent.find.FileNameIndex;
 import io.holdfast.agent.piece.PieceReader;
 import io.holdfast.agent.proto.v1.FindOrder;
 import io.holdfast.agent.proto.v1.ListEntry;
@@ -14,7 +14,7 @@ import io.holdfast.agent.service.TreeDigest;
 import io.holdfast.chunk.ChunkId;
 import io.holdfast.chunk.ManifestEntry;
 import io.holdfast.standard.Overwrite;
-import io.holdfast.transport.wire.Wire;
+import io.holdfast.transport.wire.WireCodec;
 import java.io.IOException;
 import java.io.RandomAccessFile;
 import java.nio.file.Files;
@@ -38,13 +38,13 @@ class SameSizeAndTimeTest {
 
     @TempDir Path dir;
     private Path source;
-    private Jobs jobs;
+    private TestJobs jobs;
     private ChunkId clean;
 
     @BeforeEach
     void backUpThenChange() throws Exception {
         source = Files.createDirectory(dir.resolve("source"));
-        jobs = new Jobs(Files.createDirectory(dir.resolve("cache")));
+        jobs = new TestJobs(Files.createDirectory(dir.resolve("cache")));
         for (String suffix : List.of("", "-same")) {
             write("tiny" + suffix, 0, TestTree.random(1, 100));
             write("medium" + suffix, 0, "text ".repeat(4_000).getBytes(UTF_8));
@@ -117,7 +117,7 @@ class SameSizeAndTimeTest {
         FindOrder.Builder order =
                 FindOrder.newBuilder()
                         .setPattern("*")
-                        .setPieces(Wire.bytes(List.of(later, clean)))
+                        .setPieces(WireCodec.bytes(List.of(later, clean)))
                         .setLimit(500)
                         .setWaitMillis(60_000);
         order.addStoresBuilder()
@@ -128,7 +128,7 @@ class SameSizeAndTimeTest {
                                 .setPieces(order.getPieces())
                                 .build()
                                 .toByteString());
-        try (NameIndex index = new NameIndex(dir.resolve("names"), jobs.keys, jobs.clock)) {
+        try (FileNameIndex index = new FileNameIndex(dir.resolve("names"), jobs.keys, jobs.clock)) {
             assertThat(index.find(order.build(), _ -> jobs.storage).paths())
                     .filteredOn(
                             path -> path.getAllVersions() == 2 && !path.getVersions(0).getFolder())

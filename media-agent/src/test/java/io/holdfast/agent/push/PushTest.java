@@ -6,14 +6,14 @@ import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 import com.google.protobuf.ByteString;
 import io.holdfast.agent.files.VolumeMethod;
-import io.holdfast.agent.packages.Attested;
-import io.holdfast.agent.packages.Manifest;
+import io.holdfast.agent.packages.AdminStatement;
+import io.holdfast.agent.packages.AttestedStatement;
+import io.holdfast.agent.packages.MethodRollout;
 import io.holdfast.agent.packages.PackageFile;
 import io.holdfast.agent.packages.PackageFolder;
-import io.holdfast.agent.packages.Rollout;
-import io.holdfast.agent.packages.Statement;
-import io.holdfast.agent.packages.Trust;
+import io.holdfast.agent.packages.PackageManifest;
 import io.holdfast.agent.packages.VendorKeys;
+import io.holdfast.agent.packages.VendorTrust;
 import io.holdfast.agent.proto.v1.JobOrder;
 import io.holdfast.agent.proto.v1.LogLine;
 import io.holdfast.agent.proto.v1.Method;
@@ -26,7 +26,7 @@ import io.holdfast.agent.service.AgentFixture;
 import io.holdfast.agent.service.TestTree;
 import io.holdfast.chunk.memory.MemoryChunkStore;
 import io.holdfast.standard.Release;
-import io.holdfast.transport.join.Token;
+import io.holdfast.transport.join.JoinToken;
 import io.holdfast.transport.tls.TestPki;
 import io.holdfast.transport.tls.TlsMaterial;
 import java.io.IOException;
@@ -66,7 +66,7 @@ class PushTest {
     private Path source;
     private long millis;
 
-    private record Packed(String name, Rollout.Item item, Path file) {}
+    private record Packed(String name, MethodRollout.Item item, Path file) {}
 
     @BeforeEach
     void start() throws Exception {
@@ -133,14 +133,15 @@ class PushTest {
                         new TestPki().member("operator", "ada"))) {
             assertThat(
                             tell(
-                                            Attested.sign(trust(acme), thief),
-                                            Attested.sign(forAll(tar), thief))
+                                            AttestedStatement.sign(trust(acme), thief),
+                                            AttestedStatement.sign(forAll(tar), thief))
                                     .getRefusedList())
                     .hasSize(2);
         }
-        Attested honest = Attested.sign(Rollout.none("x").at(Instant.EPOCH), admin);
+        AttestedStatement honest =
+                AttestedStatement.sign(MethodRollout.none("x").at(Instant.EPOCH), admin);
         assertThat(
-                        tell(Attested.of(
+                        tell(AttestedStatement.of(
                                         honest.wire().toBuilder()
                                                 .setBody(
                                                         ByteString.copyFromUtf8(
@@ -149,7 +150,8 @@ class PushTest {
                                 .getRefused(0))
                 .contains("its signature is not that of");
         assertThat(
-                        tell(Attested.sign(forAll(tar).at(Instant.now().plusSeconds(3600)), admin))
+                        tell(AttestedStatement.sign(
+                                        forAll(tar).at(Instant.now().plusSeconds(3600)), admin))
                                 .getRefused(0))
                 .contains("compare the clocks");
 
@@ -185,7 +187,8 @@ class PushTest {
         Path folder = folder("1.0", "\"program\": [\"run\"]");
         Path manifest = folder.resolve("method.json");
         Files.writeString(
-                manifest, Files.readString(manifest).replace(Manifest.platform(), "aix-ppc"));
+                manifest,
+                Files.readString(manifest).replace(PackageManifest.platform(), "aix-ppc"));
         Files.writeString(folder.resolve("run"), "");
         Packed foreign = pack(folder, acme);
         say(forAll(foreign));
@@ -196,12 +199,13 @@ class PushTest {
     void onlyAnAdministratorTakesAnAgentBack() throws Exception {
         Packed one = script("1.0", "", "echo 1");
         Packed two = script("2.0", "", "echo 2");
-        Rollout first = forAll(one).with(two.item());
-        Attested old = say(first);
+        MethodRollout first = forAll(one).with(two.item());
+        AttestedStatement old = say(first);
         say(trust(acme));
         assertRefused(two, "not meant for this client");
         push(one);
-        Rollout second = first.staged(two.item().version(), 5, List.of(fixture.client.toString()));
+        MethodRollout second =
+                first.staged(two.item().version(), 5, List.of(fixture.client.toString()));
         say(second);
         push(two);
 
@@ -212,7 +216,7 @@ class PushTest {
         assertThat(ask("x").getVersion()).isEqualTo("1.0");
         assertRefused(two, "not meant for this client");
 
-        say(new Trust("acme", ++millis, List.of()));
+        say(new VendorTrust("acme", ++millis, List.of()));
         assertThat(ask("x").getPresent()).isFalse();
         assertThatThrownBy(() -> fixture.run(backup("x", source)))
                 .hasMessageContaining("no method 'x'");
@@ -384,7 +388,7 @@ class PushTest {
             }
             tries("write", () -> Files.createFile(Path.of(location, "new")));
             tries("take memory", () -> new byte[300 << 20]);
-            tries("see the agent", () -> Class.forName("io.holdfast.agent.packages.Trust"));
+            tries("see the agent", () -> Class.forName("io.holdfast.agent.packages.VendorTrust"));
             Files.copy(Path.of(location, "plan"), stream);
         }
 
@@ -450,7 +454,7 @@ class PushTest {
         completed(granted.build());
         assertThat(dir.resolve("granted/plan")).hasContent("of the first week");
 
-        say(Rollout.none("files"));
+        say(MethodRollout.none("files"));
         assertThat(ask("files").getVersion()).as("the one that is built in").isEqualTo("test");
     }
 
@@ -483,7 +487,7 @@ class PushTest {
         Files.writeString(
                 folder.resolve("method.json"),
                 "{\"name\": \"x\", \"version\": \"%s\", \"vendor\": \"acme\", \"platforms\": [\"%s\"], %s}"
-                        .formatted(version, Manifest.platform(), code));
+                        .formatted(version, PackageManifest.platform(), code));
         return folder;
     }
 
@@ -498,42 +502,42 @@ class PushTest {
         try (OutputStream out = Files.newOutputStream(file)) {
             PackageFile.pack(folder, key.getPrivate(), out);
         }
-        Manifest m = Manifest.parse(Files.readString(folder.resolve("method.json")));
+        PackageManifest m = PackageManifest.parse(Files.readString(folder.resolve("method.json")));
         return as(
                 new Packed(
                         m.name(),
-                        new Rollout.Item(m.version(), m.vendor(), m.platforms(), "", 0),
+                        new MethodRollout.Item(m.version(), m.vendor(), m.platforms(), "", 0),
                         file),
                 file);
     }
 
     private static Packed as(Packed like, Path file) throws IOException {
-        Rollout.Item item = like.item();
+        MethodRollout.Item item = like.item();
         return new Packed(
                 like.name(),
-                new Rollout.Item(
+                new MethodRollout.Item(
                         item.version(),
                         item.vendor(),
                         item.platforms(),
-                        Token.digest(file),
+                        JoinToken.digest(file),
                         Files.size(file)),
                 file);
     }
 
-    private Trust trust(KeyPair key) {
-        return new Trust("acme", ++millis, List.of(key.getPublic()));
+    private VendorTrust trust(KeyPair key) {
+        return new VendorTrust("acme", ++millis, List.of(key.getPublic()));
     }
 
-    private static Rollout forAll(Packed packed) {
-        return Rollout.none(packed.name())
+    private static MethodRollout forAll(Packed packed) {
+        return MethodRollout.none(packed.name())
                 .with(packed.item())
                 .staged(packed.item().version(), 100, List.of());
     }
 
-    private Attested say(Statement statement) {
-        Attested signed =
-                Attested.sign(
-                        statement instanceof Rollout r
+    private AttestedStatement say(AdminStatement statement) {
+        AttestedStatement signed =
+                AttestedStatement.sign(
+                        statement instanceof MethodRollout r
                                 ? r.at(Instant.ofEpochMilli(++millis))
                                 : statement,
                         admin);
@@ -541,12 +545,13 @@ class PushTest {
         return signed;
     }
 
-    private QueryReply tell(Attested... all) {
+    private QueryReply tell(AttestedStatement... all) {
         return fixture.agent()
                 .query(
                         QueryRequest.newBuilder()
                                 .setContext(fixture.context())
-                                .addAllStatements(Stream.of(all).map(Attested::wire).toList())
+                                .addAllStatements(
+                                        Stream.of(all).map(AttestedStatement::wire).toList())
                                 .build());
     }
 

@@ -3,7 +3,7 @@ package io.holdfast.agent.service;
 import com.google.protobuf.ByteString;
 import io.grpc.ManagedChannel;
 import io.holdfast.agent.method.Method;
-import io.holdfast.agent.orders.Grants;
+import io.holdfast.agent.orders.ReadGrants;
 import io.holdfast.agent.proto.v1.AcknowledgeRequest;
 import io.holdfast.agent.proto.v1.BackupOrder;
 import io.holdfast.agent.proto.v1.Grant;
@@ -22,21 +22,21 @@ import io.holdfast.agent.proto.v1.TicketBody;
 import io.holdfast.chunk.ChunkStore;
 import io.holdfast.chunk.ClientKeys;
 import io.holdfast.chunk.PieceHeader;
-import io.holdfast.common.AlarmKeeper;
+import io.holdfast.common.SecurityAlarmLog;
 import io.holdfast.standard.Chunking;
 import io.holdfast.standard.Endpoint;
 import io.holdfast.standard.Epoch;
 import io.holdfast.standard.Site;
 import io.holdfast.storage.service.StorageLimits;
 import io.holdfast.storage.service.StorageService;
-import io.holdfast.transport.auth.Tickets;
+import io.holdfast.transport.auth.JobTickets;
 import io.holdfast.transport.epoch.EpochGuard;
 import io.holdfast.transport.tls.ChannelCache;
 import io.holdfast.transport.tls.GrpcServerHost;
 import io.holdfast.transport.tls.GrpcTls;
 import io.holdfast.transport.tls.TestPki;
 import io.holdfast.transport.tls.TlsMaterial;
-import io.holdfast.transport.wire.Wire;
+import io.holdfast.transport.wire.WireCodec;
 import java.io.IOException;
 import java.net.InetSocketAddress;
 import java.nio.file.Files;
@@ -66,7 +66,7 @@ public final class AgentFixture implements AutoCloseable {
     public final TlsMaterial agentTls;
     public final TlsMaterial storageTls = pki.member("storage", "s1");
     public final TlsMaterial nodeTls = pki.member("node", "l1");
-    public final AlarmKeeper alarms = new AlarmKeeper(InstantSource.system());
+    public final SecurityAlarmLog alarms = new SecurityAlarmLog(InstantSource.system());
     public final StorageService storage;
     public final GrpcServerHost storageHost;
     public final EpochGuard agentGuard;
@@ -132,7 +132,7 @@ public final class AgentFixture implements AutoCloseable {
     }
 
     public RequestContext context() {
-        return Wire.context(pki.cluster, epoch);
+        return WireCodec.context(pki.cluster, epoch);
     }
 
     public MediaAgentGrpc.MediaAgentBlockingStub agent() {
@@ -193,11 +193,11 @@ public final class AgentFixture implements AutoCloseable {
                         .setCluster(order.getContext().getCluster())
                         .setEpoch(order.getContext().getEpoch())
                         .setJob(order.getJob())
-                        .setClient(Wire.bytes(client))
+                        .setClient(WireCodec.bytes(client))
                         .setAgent(client.toString())
                         .setStorage(storage.identity().id())
-                        .setDomain(Wire.bytes(keys.domain()))
-                        .setEndMicros(Tickets.endMicros(InstantSource.system()));
+                        .setDomain(WireCodec.bytes(keys.domain()))
+                        .setEndMicros(JobTickets.endMicros(InstantSource.system()));
         if (order.hasBackup()) {
             body.setPurpose(Purpose.BACKUP)
                     .setMaxBytes(1L << 40)
@@ -206,14 +206,14 @@ public final class AgentFixture implements AutoCloseable {
         } else {
             body.setPurpose(Purpose.RESTORE).setPieces(order.getRestore().getPieceHeader());
         }
-        return Tickets.sign(body.build(), nodeTls);
+        return JobTickets.sign(body.build(), nodeTls);
     }
 
     /** What lets a piece of this client come as another client's would. */
     public Grant grant(ByteString header) {
         try {
-            PieceHeader piece = PieceHeader.parse(store.read(Wire.chunkId(header)));
-            return Grants.make(
+            PieceHeader piece = PieceHeader.parse(store.read(WireCodec.chunkId(header)));
+            return ReadGrants.make(
                     piece,
                     piece.open(keys),
                     List.of(agentTls.chain().getFirst().getPublicKey()),
@@ -228,7 +228,7 @@ public final class AgentFixture implements AutoCloseable {
         return ticket(
                 JobOrder.newBuilder()
                         .setContext(context())
-                        .setJob(Wire.bytes(UUID.randomUUID()))
+                        .setJob(WireCodec.bytes(UUID.randomUUID()))
                         .setRestore(RestoreOrder.newBuilder().setPieceHeader(header)),
                 storageTls);
     }
@@ -242,12 +242,12 @@ public final class AgentFixture implements AutoCloseable {
         return withTicket(
                 JobOrder.newBuilder()
                         .setContext(context())
-                        .setJob(Wire.bytes(UUID.randomUUID()))
+                        .setJob(WireCodec.bytes(UUID.randomUUID()))
                         .setInput(agentId("READ", source.toString()))
                         .setOutput(storageId("WRITE"))
                         .setBackup(
                                 BackupOrder.newBuilder()
-                                        .setPiece(Wire.bytes(UUID.randomUUID()))
+                                        .setPiece(WireCodec.bytes(UUID.randomUUID()))
                                         .setLevel(level)
                                         .setChunking(
                                                 io.holdfast.agent.proto.v1.Chunking.newBuilder()
@@ -257,7 +257,7 @@ public final class AgentFixture implements AutoCloseable {
                                                         .setNormalization(c.normalization()))
                                         .setFields(
                                                 PieceFields.newBuilder()
-                                                        .setClient(Wire.bytes(client))
+                                                        .setClient(WireCodec.bytes(client))
                                                         .setClientName("crit")
                                                         .setDataPiece(source.toString())
                                                         .setType("files/" + level)
@@ -280,7 +280,7 @@ public final class AgentFixture implements AutoCloseable {
         return withTicket(
                 JobOrder.newBuilder()
                         .setContext(context())
-                        .setJob(Wire.bytes(UUID.randomUUID()))
+                        .setJob(WireCodec.bytes(UUID.randomUUID()))
                         .setInput(storageId("READ"))
                         .setOutput(agentId("WRITE", target.toString()))
                         .setRestore(

@@ -4,7 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.holdfast.agent.config.AgentKeys;
-import io.holdfast.agent.orders.DomainMoves;
+import io.holdfast.agent.orders.DomainMoveOrders;
 import io.holdfast.agent.proto.v1.DomainMove;
 import io.holdfast.chunk.ClientKeys;
 import io.holdfast.chunk.KeySlot;
@@ -41,7 +41,7 @@ class AgentKeyringTest {
 
     private DomainMove move(
             UUID whose, int number, UUID domain, TlsMaterial recipient, TlsMaterial signer) {
-        return DomainMoves.make(
+        return DomainMoveOrders.make(
                 whose,
                 number,
                 domain,

@@ -22,9 +22,9 @@ import io.holdfast.transport.epoch.EpochGuard;
 import io.holdfast.transport.tls.ChannelCache;
 import io.holdfast.transport.tls.GrpcServerHost;
 import io.holdfast.transport.tls.TlsMaterial;
-import io.holdfast.transport.wire.Errors;
 import io.holdfast.transport.wire.RemoteException;
-import io.holdfast.transport.wire.Wire;
+import io.holdfast.transport.wire.RpcErrors;
+import io.holdfast.transport.wire.WireCodec;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
@@ -139,9 +139,9 @@ class LostServerTest {
 
     private JobOrder order(Epoch epoch, int storagePort) throws Exception {
         JobOrder.Builder order = template.toBuilder();
-        order.getBackupBuilder().setPiece(Wire.bytes(UUID.randomUUID()));
-        order.setJob(Wire.bytes(UUID.randomUUID()))
-                .setContext(Wire.context(local.pki.cluster, epoch))
+        order.getBackupBuilder().setPiece(WireCodec.bytes(UUID.randomUUID()));
+        order.setJob(WireCodec.bytes(UUID.randomUUID()))
+                .setContext(WireCodec.context(local.pki.cluster, epoch))
                 .setInput(agent.endpoint() + "?READ?" + source)
                 .setOutput(order.getOutput().replace(":" + lost + "?", ":" + storagePort + "?"));
         return order.setTicket(local.ticket(order, storagePort == lost ? local.storageTls : drTls))
@@ -177,7 +177,7 @@ class LostServerTest {
 
     private void staleFromL1() {
         Throwable thrown = catchThrowable(() -> AgentFixture.collect(of(l1).run(order(E1, lost))));
-        RemoteException told = Errors.of(thrown);
+        RemoteException told = RpcErrors.of(thrown);
         assertThat(told).isInstanceOf(RemoteException.Refused.class);
         assertThat(((RemoteException.Refused) told).code()).isEqualTo(ErrorDetail.Code.STALE_EPOCH);
         assertThat(((RemoteException.Refused) told).maxEpoch()).contains(E2);
@@ -206,7 +206,8 @@ class LostServerTest {
         assertThat(
                         of(d1).describe(
                                         DescribeRequest.newBuilder()
-                                                .setContext(Wire.context(local.pki.cluster, E2))
+                                                .setContext(
+                                                        WireCodec.context(local.pki.cluster, E2))
                                                 .build())
                                 .getMaxEpoch())
                 .isEqualTo(E2.encoded());

@@ -22,9 +22,9 @@ import io.holdfast.chunk.ChunkId;
 import io.holdfast.chunk.memory.MemoryChunkStore;
 import io.holdfast.standard.Epoch;
 import io.holdfast.standard.Site;
-import io.holdfast.transport.wire.Errors;
 import io.holdfast.transport.wire.RemoteException;
-import io.holdfast.transport.wire.Wire;
+import io.holdfast.transport.wire.RpcErrors;
+import io.holdfast.transport.wire.WireCodec;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.Iterator;
@@ -60,7 +60,7 @@ class MediaAgentServiceTest {
     }
 
     private static RemoteException.Refused refusal(Throwable thrown) {
-        RemoteException told = Errors.of(thrown);
+        RemoteException told = RpcErrors.of(thrown);
         assertThat(told).isInstanceOf(RemoteException.Refused.class);
         return (RemoteException.Refused) told;
     }
@@ -143,7 +143,7 @@ class MediaAgentServiceTest {
         fixture.agent()
                 .describe(
                         DescribeRequest.newBuilder()
-                                .setContext(Wire.context(fixture.pki.cluster, higher))
+                                .setContext(WireCodec.context(fixture.pki.cluster, higher))
                                 .build());
         RemoteException.Refused refused = refused(fixture.backupOrder(source, "full").build());
         assertThat(refused.code()).isEqualTo(ErrorDetail.Code.STALE_EPOCH);
@@ -162,7 +162,7 @@ class MediaAgentServiceTest {
                                         "127.0.0.1", fixture.storageHost.port()),
                                 fixture.pki.member("node", "d1"),
                                 java.util.Set.of("storage")),
-                        Wire.contexts(fixture.pki.cluster, () -> new Epoch(2, Site.DR)),
+                        WireCodec.contexts(fixture.pki.cluster, () -> new Epoch(2, Site.DR)),
                         io.holdfast.storage.client.StorageClient.Options.DEFAULT);
         node.status();
         Run run = fixture.backup(source, "full");
@@ -272,11 +272,13 @@ class MediaAgentServiceTest {
     }
 
     private Path running(JobOrder order) {
-        return dir.resolve("cluster/agent/jobs/" + Wire.uuid(order.getJob(), "job") + ".running");
+        return dir.resolve(
+                "cluster/agent/jobs/" + WireCodec.uuid(order.getJob(), "job") + ".running");
     }
 
     private Path outcome(JobOrder order) {
-        return dir.resolve("cluster/agent/jobs/" + Wire.uuid(order.getJob(), "job") + ".outcome");
+        return dir.resolve(
+                "cluster/agent/jobs/" + WireCodec.uuid(order.getJob(), "job") + ".outcome");
     }
 
     @Test
@@ -439,7 +441,7 @@ class MediaAgentServiceTest {
     void aFlippedBitInTheStoreNamesItsFile() throws Exception {
         JobOrder order = fixture.backupOrder(source, "full").build();
         Run backup = fixture.run(order);
-        List<io.holdfast.chunk.ChunkStore.Tailed> frames = store.inventory();
+        List<io.holdfast.chunk.ChunkStore.TailEntry> frames = store.inventory();
         ChunkId largest =
                 frames.stream()
                         .max(java.util.Comparator.comparingInt(f -> f.frameBytes()))

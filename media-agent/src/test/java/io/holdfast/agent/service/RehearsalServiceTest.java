@@ -17,21 +17,21 @@ import io.holdfast.agent.proto.v1.SampleOrder;
 import io.holdfast.agent.proto.v1.SampleReply;
 import io.holdfast.agent.proto.v1.TicketBody;
 import io.holdfast.agent.proto.v1.Told;
-import io.holdfast.chunk.ReadOnlyView;
+import io.holdfast.chunk.StoreSnapshot;
 import io.holdfast.chunk.memory.MemoryChunkStore;
 import io.holdfast.standard.Endpoint;
 import io.holdfast.standard.Epoch;
 import io.holdfast.standard.Site;
 import io.holdfast.storage.client.StorageClient;
 import io.holdfast.storage.service.StorageService;
-import io.holdfast.transport.auth.Tickets;
+import io.holdfast.transport.auth.JobTickets;
 import io.holdfast.transport.epoch.EpochGuard;
 import io.holdfast.transport.tls.ChannelCache;
 import io.holdfast.transport.tls.GrpcServerHost;
 import io.holdfast.transport.tls.TlsMaterial;
-import io.holdfast.transport.wire.Errors;
 import io.holdfast.transport.wire.RemoteException;
-import io.holdfast.transport.wire.Wire;
+import io.holdfast.transport.wire.RpcErrors;
+import io.holdfast.transport.wire.WireCodec;
 import java.io.IOException;
 import java.net.InetSocketAddress;
 import java.nio.file.Files;
@@ -60,7 +60,7 @@ class RehearsalServiceTest {
 
     @TempDir Path dir;
     private AgentFixture fixture;
-    private ReadOnlyView view;
+    private StoreSnapshot view;
     private TlsMaterial sandboxTls;
     private StorageService sandbox;
     private GrpcServerHost sandboxHost;
@@ -81,7 +81,7 @@ class RehearsalServiceTest {
         fixture.acknowledge(backupOrder.getJob());
 
         sandboxTls = fixture.pki.member("rehearsal", "d1");
-        view = new ReadOnlyView(fixture.store);
+        view = new StoreSnapshot(fixture.store);
         sandbox =
                 StorageService.forRehearsal(
                         view,
@@ -130,28 +130,28 @@ class RehearsalServiceTest {
     }
 
     private RequestContext drill() {
-        return Wire.rehearsal(fixture.pki.cluster, DRILL);
+        return WireCodec.rehearsal(fixture.pki.cluster, DRILL);
     }
 
     private SampleOrder.Builder order() {
         UUID sample = UUID.randomUUID();
         TicketBody ticket =
                 TicketBody.newBuilder()
-                        .setCluster(Wire.bytes(fixture.pki.cluster))
+                        .setCluster(WireCodec.bytes(fixture.pki.cluster))
                         .setNamespace(EpochNamespace.DRILL)
                         .setEpoch(DRILL.encoded())
-                        .setJob(Wire.bytes(sample))
-                        .setClient(Wire.bytes(fixture.client))
+                        .setJob(WireCodec.bytes(sample))
+                        .setClient(WireCodec.bytes(fixture.client))
                         .setAgent(fixture.client.toString())
                         .setStorage("d1")
                         .setPurpose(Purpose.RESTORE)
                         .setPieces(backup.outcome.getPieceHeader())
-                        .setEndMicros(Tickets.endMicros(InstantSource.system()))
+                        .setEndMicros(JobTickets.endMicros(InstantSource.system()))
                         .build();
         return SampleOrder.newBuilder()
                 .setContext(drill())
-                .setTicket(Tickets.sign(ticket, sandboxTls))
-                .setSample(Wire.bytes(sample))
+                .setTicket(JobTickets.sign(ticket, sandboxTls))
+                .setSample(WireCodec.bytes(sample))
                 .setInput("127.0.0.1:" + sandboxHost.port() + "?READ:IP:127.0.0.1,dedupe?/x")
                 .setPiece(backupOrder.getBackup().getPiece())
                 .setPieceHeader(backup.outcome.getPieceHeader())
@@ -167,7 +167,7 @@ class RehearsalServiceTest {
     }
 
     private static ErrorDetail.Code refusal(Throwable thrown) {
-        RemoteException told = Errors.of(thrown);
+        RemoteException told = RpcErrors.of(thrown);
         assertThat(told).isInstanceOf(RemoteException.Refused.class);
         return ((RemoteException.Refused) told).code();
     }
@@ -208,7 +208,7 @@ class RehearsalServiceTest {
                                 catchThrowable(() ->
                                         sample(
                                                 order().setPieceHeader(
-                                                                Wire.bytes(
+                                                                WireCodec.bytes(
                                                                         io.holdfast.chunk.ChunkId
                                                                                 .of(new byte[32])))
                                                         .build()))))

@@ -2,7 +2,7 @@ package io.holdfast.agent.service;
 
 import io.holdfast.chunk.ChunkId;
 import io.holdfast.chunk.ChunkStore;
-import io.holdfast.chunk.ClientView;
+import io.holdfast.chunk.ClientFrameScope;
 import java.io.IOException;
 import java.io.InterruptedIOException;
 import java.lang.reflect.InvocationTargetException;
@@ -20,8 +20,8 @@ final class StuckStore {
     /** Whether each read fails, as when a bucket is away. */
     volatile boolean unreadable;
 
-    private final class Frames extends ClientView.LentOn {
-        Frames(ClientView.Frames lent) {
+    private final class Frames extends ClientFrameScope.ForwardingFrames {
+        Frames(ClientFrameScope.Frames lent) {
             super(lent);
         }
 
@@ -54,7 +54,7 @@ final class StuckStore {
                         (proxy, method, args) -> {
                             try {
                                 Object answer = method.invoke(store, args);
-                                return answer instanceof ClientView.Frames lent
+                                return answer instanceof ClientFrameScope.Frames lent
                                         ? new Frames(lent)
                                         : answer;
                             } catch (InvocationTargetException e) {

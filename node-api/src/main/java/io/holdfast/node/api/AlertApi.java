@@ -3,7 +3,7 @@ package io.holdfast.node.api;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
-/** Being told: the part of {@link NodeApi} about it. Alerts themselves are resources. */
+/** The part of {@link NodeApi} for alerts. Alerts themselves are resources. */
 public interface AlertApi {
     /** Has every node send a test by an alert, for each may be the one that is left to tell. */
     @Route(value = "POST /alerts/tests", patience = Route.Patience.LONG)

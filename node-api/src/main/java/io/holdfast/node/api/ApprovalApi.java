@@ -5,7 +5,7 @@ import java.util.UUID;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Four eyes: a part of {@link NodeApi}. While they are on, a call that destroys data or protection is refused with
+ * The part of {@link NodeApi} for two-person approval. While they are on, a call that destroys data or protection is refused with
  * {@link ApiException#isWaiting}, and kept. It is carried out when two people of a list have signed for it; who asks is
  * one of them if he is on that list. What changes something here must be signed.
  */

@@ -3,7 +3,7 @@ package io.holdfast.node.api;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
-/** Who did what: the part of {@link NodeApi} about it. Each node answers from its own copy, also while nobody leads. */
+/** The part of {@link NodeApi} for the audit log. Each node answers from its own copy, also while nobody leads. */
 public interface AuditApi {
     /** Entries of the audit log, newest first. One call looks at 10,000 at most, and says where to go on. */
     @Route("GET /audit?who&text&result&since&before&limit")

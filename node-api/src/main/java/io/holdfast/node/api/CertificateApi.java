@@ -4,7 +4,7 @@ import java.util.List;
 import java.util.UUID;
 import org.jspecify.annotations.Nullable;
 
-/** Who may speak in this cluster, and until when: the part of {@link NodeApi} about it. */
+/** The part of {@link NodeApi} for certificates. */
 public interface CertificateApi {
     /** The certificates of nodes, issuers and operators, and of the agents that nodes have seen. */
     @Route("GET /certificates")

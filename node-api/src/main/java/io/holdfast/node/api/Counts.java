@@ -2,7 +2,7 @@ package io.holdfast.node.api;
 
 import java.util.Locale;
 
-/** Numbers of things, as people read them. */
+/** Formats counts for people. */
 public final class Counts {
     private Counts() {}
 

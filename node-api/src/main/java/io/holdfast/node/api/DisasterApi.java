@@ -1,7 +1,7 @@
 package io.holdfast.node.api;
 
 /**
- * What a node can say of the two sites with nothing but itself: a part of {@link NodeApi}. Neither call asks another
+ * The part of {@link NodeApi} for the DR status that a node knows without asking others. Neither call asks another
  * process or wakes a resting node.
  */
 public interface DisasterApi {

@@ -3,7 +3,7 @@ package io.holdfast.node.api;
 import java.util.UUID;
 
 /**
- * What is to end, and can be taken back until then.
+ * A pending expiry or release of a hold, which can be undone until it is due.
  *
  * @param id of a data piece or a legal hold
  * @param what it is, in words

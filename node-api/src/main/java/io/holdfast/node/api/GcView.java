@@ -5,7 +5,7 @@ import java.util.UUID;
 import org.jspecify.annotations.Nullable;
 
 /**
- * How the collection of garbage stands.
+ * The status of garbage collection.
  *
  * @param stores every store of every site
  * @param runs what was ordered lately, oldest first

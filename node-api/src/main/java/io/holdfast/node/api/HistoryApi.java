@@ -3,7 +3,7 @@ package io.holdfast.node.api;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
-/** What became of backups, and where that leads: a part of {@link NodeApi}. Every node answers, also without a leader. */
+/** The part of {@link NodeApi} for backup history and forecasts. Every node answers, also without a leader. */
 public interface HistoryApi {
     /** How each client stands, and its outcomes day by day. */
     @Route("GET /history?client&days")

@@ -2,7 +2,7 @@ package io.holdfast.node.api;
 
 import java.util.List;
 
-/** How long data stays, and how its bytes go: the part of {@link NodeApi} about it. */
+/** The part of {@link NodeApi} for retention and garbage collection. */
 public interface LifetimeApi {
     /** The policies, and of every data piece whether it stays and why. Asks the catalogs. */
     @Route(value = "GET /retention", patience = Route.Patience.LONG)

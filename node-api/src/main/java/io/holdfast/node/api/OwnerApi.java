@@ -6,7 +6,7 @@ import java.util.Optional;
 import java.util.UUID;
 import org.jspecify.annotations.Nullable;
 
-/** Whose data it is, and what they say of its restores: a part of {@link NodeApi}. */
+/** The part of {@link NodeApi} for data owners and their verdicts on restores. */
 public interface OwnerApi {
     /** Begins the name of a folder, in an owner's test folder, that holds a restore test. */
     String TEST = "test-";

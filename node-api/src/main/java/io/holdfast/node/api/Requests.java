@@ -7,7 +7,7 @@ import java.util.UUID;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What goes into {@link NodeApi}. An {@code operation} is the caller's id of what it wants once: a
+ * The request types of {@link NodeApi}. An {@code operation} is the caller's id of what it wants once: a
  * repeated request with the same id answers with the first one's result and does nothing again.
  */
 public final class Requests {
@@ -82,7 +82,7 @@ public final class Requests {
      * @param dryRun whether it is only told what would be done
      * @param numericOwners whether users and groups keep the numbers of the backup; absent: they go by name
      * @param operation as in {@link Backup}
-     * @param grant lets the target's agent read another client's piece ({@code Grants}), in base64url; absent
+     * @param grant lets the target's agent read another client's piece ({@code ReadGrants}), in base64url; absent
      *     when the piece is its own
      */
     public record Restore(

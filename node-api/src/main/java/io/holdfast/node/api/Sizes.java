@@ -2,7 +2,7 @@ package io.holdfast.node.api;
 
 import java.util.Locale;
 
-/** How numbers of bytes look to people. */
+/** Formats byte counts for people. */
 public final class Sizes {
     private static final String[] UNITS = {"B", "kB", "MB", "GB", "TB", "PB"};
 

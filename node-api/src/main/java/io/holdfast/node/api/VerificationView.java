@@ -5,7 +5,7 @@ import java.util.UUID;
 import org.jspecify.annotations.Nullable;
 
 /**
- * How far the stores are with reading themselves through, and what they found.
+ * The progress and findings of the stores' verification.
  *
  * @param stores those that were asked
  */

@@ -14,17 +14,17 @@ import io.holdfast.agent.proto.v1.StandingReply;
 import io.holdfast.agent.proto.v1.StandingRequest;
 import io.holdfast.chunk.ChunkId;
 import io.holdfast.chunk.ChunkStore;
-import io.holdfast.chunk.ClientView;
+import io.holdfast.chunk.ClientFrameScope;
 import io.holdfast.chunk.FrameKind;
 import io.holdfast.chunk.FrameSet;
 import io.holdfast.chunk.LogPosition;
-import io.holdfast.chunk.Reach;
+import io.holdfast.chunk.ReachableFrames;
 import io.holdfast.chunk.StoreException;
 import io.holdfast.standard.PoolMap;
-import io.holdfast.transport.auth.ContextCheck;
+import io.holdfast.transport.auth.RequestContextCheck;
 import io.holdfast.transport.tls.PeerIdentity;
-import io.holdfast.transport.wire.Errors;
-import io.holdfast.transport.wire.Wire;
+import io.holdfast.transport.wire.RpcErrors;
+import io.holdfast.transport.wire.WireCodec;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.BitSet;
@@ -45,9 +45,9 @@ public final class PoolService extends PoolGrpc.PoolImplBase {
     private static final long PAUSE_NANOS = TimeUnit.MILLISECONDS.toNanos(10);
 
     private final ChunkStore store;
-    private final Leveller leveller;
-    private final Supplier<Map<String, PoolStanding>> census;
-    private final ContextCheck check;
+    private final PoolRebalancer rebalancer;
+    private final Supplier<Map<String, PoolSyncStatus>> census;
+    private final RequestContextCheck check;
 
     /** One for each other member's rounds, and one for its mark. */
     private final Semaphore walks = new Semaphore(2 * PoolMap.MAX_MEMBERS);
@@ -55,12 +55,12 @@ public final class PoolService extends PoolGrpc.PoolImplBase {
     /** Serves what stays the caller's. */
     public PoolService(
             ChunkStore store,
-            Leveller leveller,
-            Supplier<Map<String, PoolStanding>> census,
-            ContextCheck check) {
+            PoolRebalancer rebalancer,
+            Supplier<Map<String, PoolSyncStatus>> census,
+            RequestContextCheck check) {
         this.census = census;
         this.store = store;
-        this.leveller = leveller;
+        this.rebalancer = rebalancer;
         this.check = check;
     }
 
@@ -69,31 +69,31 @@ public final class PoolService extends PoolGrpc.PoolImplBase {
         try {
             var _ = check.acceptStale(request.getContext());
             if (request.getFromPack() < 0 || request.getFromOffset() < 0) {
-                throw Errors.refused("Pieces are listed from a position from 0:0 on", "");
+                throw RpcErrors.refused("Pieces are listed from a position from 0:0 on", "");
             }
             replies.onNext(
                     standing(
                             new LogPosition(request.getFromPack(), request.getFromOffset()),
-                            Math.clamp(request.getPieces(), 0, MemberClient.MAX_PIECES)));
+                            Math.clamp(request.getPieces(), 0, PoolMemberClient.MAX_PIECES)));
             replies.onCompleted();
         } catch (IOException | RuntimeException e) {
-            replies.onError(Errors.fromHandler(e));
+            replies.onError(RpcErrors.fromHandler(e));
         }
     }
 
     private StandingReply standing(LogPosition from, int most) throws IOException {
-        Leveller.Now now = leveller.now();
-        PoolStanding standing = now.standing();
-        List<ChunkStore.Tailed> pieces = most == 0 ? List.of() : store.pieces(from, most);
+        PoolRebalancer.Progress now = rebalancer.now();
+        PoolSyncStatus standing = now.standing();
+        List<ChunkStore.TailEntry> pieces = most == 0 ? List.of() : store.pieces(from, most);
         BitSet whole = new BitSet();
         for (int i = 0; i < pieces.size(); i++) {
             whole.set(i, now.whole().test(pieces.get(i)));
         }
         LogPosition after = pieces.isEmpty() ? from : pieces.getLast().after();
-        return PoolGrid.reply(standing)
-                .setStoreIncarnation(Wire.bytes(store.incarnation()))
-                .setPieces(Wire.bytes(pieces.stream().map(ChunkStore.Tailed::id).toList()))
-                .setWhole(Wire.bytes(whole, pieces.size()))
+        return PoolGridMembership.reply(standing)
+                .setStoreIncarnation(WireCodec.bytes(store.incarnation()))
+                .setPieces(WireCodec.bytes(pieces.stream().map(ChunkStore.TailEntry::id).toList()))
+                .setWhole(WireCodec.bytes(whole, pieces.size()))
                 .setAfterPack(after.pack())
                 .setAfterOffset(after.offset())
                 .build();
@@ -105,11 +105,12 @@ public final class PoolService extends PoolGrpc.PoolImplBase {
             var _ = check.acceptStale(request.getContext());
             CensusReply.Builder reply = CensusReply.newBuilder();
             census.get()
-                    .forEach((node, one) -> reply.putMembers(node, PoolGrid.reply(one).build()));
+                    .forEach((node, one) ->
+                            reply.putMembers(node, PoolGridMembership.reply(one).build()));
             replies.onNext(reply.build());
             replies.onCompleted();
         } catch (RuntimeException e) {
-            replies.onError(Errors.fromHandler(e));
+            replies.onError(RpcErrors.fromHandler(e));
         }
     }
 
@@ -117,7 +118,7 @@ public final class PoolService extends PoolGrpc.PoolImplBase {
     public void nodes(NodesRequest request, StreamObserver<NodesReply> replies) {
         if (!walks.tryAcquire()) {
             replies.onError(
-                    Errors.status(
+                    RpcErrors.status(
                             ErrorDetail.Code.UNAVAILABLE,
                             "This storage walks its manifests for many others",
                             "Ask again later",
@@ -127,10 +128,10 @@ public final class PoolService extends PoolGrpc.PoolImplBase {
         try {
             var _ = check.acceptStale(request.getContext());
             walk(
-                    Wire.chunkIds(request.getPieces(), MemberClient.MAX_PIECES),
+                    WireCodec.chunkIds(request.getPieces(), PoolMemberClient.MAX_PIECES),
                     (ServerCallStreamObserver<NodesReply>) replies);
         } catch (IOException | RuntimeException e) {
-            replies.onError(Errors.fromHandler(e));
+            replies.onError(RpcErrors.fromHandler(e));
             return;
         } finally {
             walks.release();
@@ -141,17 +142,17 @@ public final class PoolService extends PoolGrpc.PoolImplBase {
     /** A node that is damaged here is named all the same: who asks then knows that it is one. */
     private void walk(List<ChunkId> pieces, ServerCallStreamObserver<NodesReply> replies)
             throws IOException {
-        ClientView.Frames frames = store.frames(UUID.randomUUID());
+        ClientFrameScope.Frames frames = store.frames(UUID.randomUUID());
         List<ChunkId> found = new ArrayList<>();
         int[] roots = pieces.stream().mapToInt(frames::find).filter(n -> n >= 0).toArray();
-        Reach.from(
+        ReachableFrames.from(
                 roots,
                 number -> {
                     ChunkId id = frames.id(number);
                     if (frames.kind(number) == FrameKind.NODE) {
                         found.add(id);
                     }
-                    if (found.size() == MemberClient.MAX_NODES) {
+                    if (found.size() == PoolMemberClient.MAX_NODES) {
                         send(found, replies);
                     }
                     try {
@@ -174,7 +175,7 @@ public final class PoolService extends PoolGrpc.PoolImplBase {
         if (Context.current().isCancelled()) {
             throw Status.CANCELLED.asRuntimeException();
         }
-        replies.onNext(NodesReply.newBuilder().setIds(Wire.bytes(ids)).build());
+        replies.onNext(NodesReply.newBuilder().setIds(WireCodec.bytes(ids)).build());
         ids.clear();
     }
 }

@@ -3,10 +3,10 @@ package io.holdfast.replication.raft;
 import com.google.protobuf.ByteString;
 import com.google.protobuf.UnsafeByteOperations;
 import io.holdfast.common.DurableFile;
-import io.holdfast.replication.state.Applied;
+import io.holdfast.replication.state.ApplyResult;
 import io.holdfast.replication.state.ClusterState;
-import io.holdfast.replication.state.Entry;
-import io.holdfast.replication.state.WriteReplies;
+import io.holdfast.replication.state.CommandEntry;
+import io.holdfast.replication.state.ReplyCodec;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -65,7 +65,7 @@ final class ClusterStateMachine extends BaseStateMachine {
     private volatile View view = View.EMPTY;
 
     private volatile Optional<ClusterState> planting = Optional.empty();
-    private volatile @Nullable AppliedMark mark;
+    private volatile @Nullable AppliedIndexFile mark;
     private volatile @Nullable Path current;
     private @Nullable Path knownSegment;
 
@@ -85,7 +85,7 @@ final class ClusterStateMachine extends BaseStateMachine {
 
     /** Up to where the log was applied before the start, where that is beyond the snapshot. */
     Optional<TermIndex> appliedBefore() throws IOException {
-        AppliedMark known = mark;
+        AppliedIndexFile known = mark;
         return known == null
                 ? Optional.empty()
                 : known.read().filter(m -> m.getIndex() > view.index());
@@ -111,7 +111,9 @@ final class ClusterStateMachine extends BaseStateMachine {
             throws IOException {
         super.initialize(server, groupId, raftStorage);
         current = raftStorage.getStorageDir().getCurrentDir().toPath();
-        mark = AppliedMark.open(raftStorage.getStorageDir().getRoot().toPath().resolve("applied"));
+        mark =
+                AppliedIndexFile.open(
+                        raftStorage.getStorageDir().getRoot().toPath().resolve("applied"));
         getLifeCycle()
                 .startAndTransition(
                         () -> {
@@ -162,7 +164,7 @@ final class ClusterStateMachine extends BaseStateMachine {
 
     @Override
     public void close() throws IOException {
-        AppliedMark open = mark;
+        AppliedIndexFile open = mark;
         if (open != null) {
             open.close();
         }
@@ -180,7 +182,7 @@ final class ClusterStateMachine extends BaseStateMachine {
     @Override
     public TransactionContext startTransaction(RaftClientRequest request) throws IOException {
         try {
-            Entry entry = Entry.parse(ours(request.getMessage().getContent()));
+            CommandEntry entry = CommandEntry.parse(ours(request.getMessage().getContent()));
             ByteString stamped = entry.at(host.nowMicros()).toBytes();
             if (stamped.size() > MAX_ENTRY_BYTES) {
                 throw new IllegalArgumentException(
@@ -208,8 +210,9 @@ final class ClusterStateMachine extends BaseStateMachine {
     public CompletableFuture<Message> applyTransaction(TransactionContext transaction) {
         RaftProtos.LogEntryProto logged = transaction.getLogEntry();
         try {
-            Entry entry = Entry.parse(ours(logged.getStateMachineLogEntry().getLogData()));
-            Applied done = applied.state().apply(entry, logged.getIndex(), planting);
+            CommandEntry entry =
+                    CommandEntry.parse(ours(logged.getStateMachineLogEntry().getLogData()));
+            ApplyResult done = applied.state().apply(entry, logged.getIndex(), planting);
             boolean isNew = advance(done.state(), logged.getTerm(), logged.getIndex());
             if (isNew && !done.events().isEmpty()) {
                 host.changed(lineage, done.state(), entry.timeMicros(), done.events());
@@ -217,8 +220,8 @@ final class ClusterStateMachine extends BaseStateMachine {
             return CompletableFuture.completedFuture(
                     Message.valueOf(
                             theirs(
-                                    WriteReplies.bytes(
-                                            new WriteReplies.WriteReply(
+                                    ReplyCodec.bytes(
+                                            new ReplyCodec.WriteReply(
                                                     done.reply(),
                                                     done.firstIndex(),
                                                     logged.getTerm())))));
@@ -253,7 +256,7 @@ final class ClusterStateMachine extends BaseStateMachine {
                 return false;
             }
             view = next;
-            AppliedMark open = mark;
+            AppliedIndexFile open = mark;
             if (open != null) {
                 open.write(term, index);
             }

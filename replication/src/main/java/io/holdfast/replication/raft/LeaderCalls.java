@@ -1,6 +1,6 @@
 package io.holdfast.replication.raft;
 
-import io.holdfast.replication.state.WriteReplies;
+import io.holdfast.replication.state.ReplyCodec;
 import java.io.IOException;
 import java.util.UUID;
 import org.apache.ratis.client.RaftClient;
@@ -29,7 +29,7 @@ final class LeaderCalls {
     }
 
     /** Has the leader log and apply an entry; fails as {@link RaftHost#submit} says. */
-    Written write(UUID lineage, Message message) throws IOException {
+    CommittedWrite write(UUID lineage, Message message) throws IOException {
         if (!ratis.isOpen(lineage)) {
             throw ratis.notOpen(lineage);
         }
@@ -43,9 +43,9 @@ final class LeaderCalls {
             throw new IllegalArgumentException(
                     e.getCause() == null ? e.getMessage() : e.getCause().getMessage(), e);
         }
-        WriteReplies.WriteReply answer =
-                WriteReplies.parse(ClusterStateMachine.ours(reply.getMessage().getContent()));
-        return new Written(lineage, answer.index(), answer.term(), answer.reply());
+        ReplyCodec.WriteReply answer =
+                ReplyCodec.parse(ClusterStateMachine.ours(reply.getMessage().getContent()));
+        return new CommittedWrite(lineage, answer.index(), answer.term(), answer.reply());
     }
 
     /** The short way of the leader; when it has just lost that, the long one. */

@@ -107,7 +107,7 @@ final class RaftFolder {
     }
 
     /** From now on the lineage's folder must be there at every start. */
-    void finishSpec(LineageSpec spec) throws IOException {
+    void finishSpec(RaftGroupSpec spec) throws IOException {
         Path group = lineageFolder(spec.lineage());
         for (Path path : List.of(group.resolve("current"), group, folder.resolve(LINEAGES))) {
             DurableFile.syncFolder(path);

@@ -3,12 +3,12 @@ package io.holdfast.replication.raft;
 import com.google.protobuf.ByteString;
 import io.holdfast.replication.raft.ClusterStateMachine.View;
 import io.holdfast.replication.state.ClusterState;
-import io.holdfast.replication.state.Command;
-import io.holdfast.replication.state.Entry;
-import io.holdfast.replication.state.RecordEvent;
-import io.holdfast.replication.state.Reply;
-import io.holdfast.replication.state.Seed;
-import io.holdfast.replication.state.Tail;
+import io.holdfast.replication.state.CommandEntry;
+import io.holdfast.replication.state.CommandReply;
+import io.holdfast.replication.state.LogTail;
+import io.holdfast.replication.state.SeedSnapshot;
+import io.holdfast.replication.state.StateChangeEvent;
+import io.holdfast.replication.state.StateCommand;
 import io.holdfast.standard.Endpoint;
 import io.holdfast.standard.Epoch;
 import io.holdfast.transport.tls.TlsMaterial;
@@ -46,8 +46,8 @@ import org.slf4j.LoggerFactory;
  * The Raft server of one node, with a Raft group for each lineage that is open here. Thread-safe.
  *
  * <p>The host opens and closes lineages, and tells listeners what happens. It leaves its files to {@link
- * RaftFolder}, writes to {@link LeaderCalls}, changes of members to {@link MemberChanges}, and reading the
- * log to {@link LogReader}. {@link RatisNode} holds Ratis' server and clients for them.
+ * RaftFolder}, writes to {@link LeaderCalls}, changes of members to {@link MembershipChanger}, and reading the
+ * log to {@link RaftLogReader}. {@link RatisNode} holds Ratis' server and clients for them.
  *
  * <p>Ratis survives things after which a member must not go on: a failed log, an apply that failed, a
  * group that closed itself after a long pause. Each calls the {@code fatal} hook, once; in production
@@ -67,10 +67,10 @@ public final class RaftHost implements AutoCloseable {
     private final RaftPeerId self;
     private final RatisNode ratis;
     private final LeaderCalls leaderCalls;
-    private final MemberChanges memberChanges;
-    private final LogReader logReader;
+    private final MembershipChanger memberChanges;
+    private final RaftLogReader logReader;
 
-    private final List<RaftEvents> events = new CopyOnWriteArrayList<>();
+    private final List<RaftListener> events = new CopyOnWriteArrayList<>();
     private final Map<UUID, ClusterStateMachine> machines = new ConcurrentHashMap<>();
     private final Set<UUID> closing = ConcurrentHashMap.newKeySet();
     private final AtomicBoolean dead = new AtomicBoolean();
@@ -91,11 +91,12 @@ public final class RaftHost implements AutoCloseable {
         this.clock = clock;
         this.fatal = fatal;
         this.self =
-                RaftPeerId.valueOf(new Member(nodeId, incarnation, address, true, 0).memberId());
+                RaftPeerId.valueOf(
+                        new RaftMember(nodeId, incarnation, address, true, 0).memberId());
         this.ratis = new RatisNode(nodeId, self, folder, address, tls, settings);
         this.leaderCalls = new LeaderCalls(ratis, settings);
-        this.memberChanges = new MemberChanges(ratis, settings);
-        this.logReader = new LogReader(ratis, this::view);
+        this.memberChanges = new MembershipChanger(ratis, settings);
+        this.logReader = new RaftLogReader(ratis, this::view);
     }
 
     /**
@@ -121,7 +122,7 @@ public final class RaftHost implements AutoCloseable {
             RaftSettings settings,
             InstantSource clock,
             Consumer<String> fatal,
-            RaftEvents... listeners)
+            RaftListener... listeners)
             throws IOException {
         RaftHost host =
                 new RaftHost(
@@ -168,10 +169,10 @@ public final class RaftHost implements AutoCloseable {
             return;
         }
         View base = machine.view();
-        List<Tail.LogEntry> entries =
-                LogReader.entries(log, base.index() + 1, before.get().getIndex());
+        List<LogTail.LogEntry> entries =
+                RaftLogReader.entries(log, base.index() + 1, before.get().getIndex());
         if (entries.size() == before.get().getIndex() - base.index()) {
-            Tail tail = Tail.of(lineage, base.term(), base.index(), base.state(), entries);
+            LogTail tail = LogTail.of(lineage, base.term(), base.index(), base.state(), entries);
             machine.show(new View(tail.materialize(), tail.lastTerm(), tail.lastIndex()));
         }
     }
@@ -185,7 +186,7 @@ public final class RaftHost implements AutoCloseable {
     /** Finishes what a crash interrupted, and refuses what somebody has removed. */
     private void reopenUnstartedLineages(RaftServer started) throws IOException {
         for (Path file : folder.specs()) {
-            LineageSpec spec = SpecFile.read(file);
+            RaftGroupSpec spec = RaftGroupFile.read(file);
             if (isOpen(spec.lineage())) {
                 reopenWithMembers(started, spec);
             } else if (file.equals(folder.createdSpec(spec.lineage()))) {
@@ -202,7 +203,7 @@ public final class RaftHost implements AutoCloseable {
     }
 
     /** A lineage that has logged no members yet: Ratis cannot know them, the file does. */
-    private void reopenWithMembers(RaftServer started, LineageSpec spec) throws IOException {
+    private void reopenWithMembers(RaftServer started, RaftGroupSpec spec) throws IOException {
         RaftConfiguration known =
                 started.getDivision(RaftGroupId.valueOf(spec.lineage())).getRaftConf();
         if (!spec.members().isEmpty()
@@ -216,8 +217,8 @@ public final class RaftHost implements AutoCloseable {
     // ------------------------------------------------------------------ lineages
 
     /** This node as a member. */
-    public Member self(boolean voter, int priority) {
-        return new Member(nodeId, incarnation, ratis.address(), voter, priority);
+    public RaftMember self(boolean voter, int priority) {
+        return new RaftMember(nodeId, incarnation, ratis.address(), voter, priority);
     }
 
     /** The lineages that are open here. */
@@ -236,7 +237,7 @@ public final class RaftHost implements AutoCloseable {
      *
      * @throws IOException when this node is not among the members, or its folder cannot be written
      */
-    public void createLineage(LineageSpec spec) throws IOException {
+    public void createLineage(RaftGroupSpec spec) throws IOException {
         requireMember(spec);
         addDurably(spec);
     }
@@ -249,30 +250,30 @@ public final class RaftHost implements AutoCloseable {
      *
      * @param spec the members that run, and this node
      */
-    public void joinLineage(LineageSpec spec) throws IOException {
-        Member me = requireMember(spec);
-        addDurably(me.voter() ? new LineageSpec(spec.lineage(), List.of()) : spec);
+    public void joinLineage(RaftGroupSpec spec) throws IOException {
+        RaftMember me = requireMember(spec);
+        addDurably(me.voter() ? new RaftGroupSpec(spec.lineage(), List.of()) : spec);
     }
 
-    private Member requireMember(LineageSpec spec) throws IOException {
+    private RaftMember requireMember(RaftGroupSpec spec) throws IOException {
         return spec.member(nodeId)
                 .filter(m -> m.incarnation().equals(incarnation))
                 .orElseThrow(() ->
                         new IOException("Node " + self + " is not among the members of " + spec));
     }
 
-    private synchronized void addDurably(LineageSpec spec) throws IOException {
+    private synchronized void addDurably(RaftGroupSpec spec) throws IOException {
         if (isOpen(spec.lineage())) {
             return;
         }
-        SpecFile.write(folder.pendingSpec(spec.lineage()), spec);
+        RaftGroupFile.write(folder.pendingSpec(spec.lineage()), spec);
         addGroup(spec, true);
         folder.finishSpec(spec);
         showApplied(spec.lineage());
     }
 
     /** With {@code format} as a new member, unless it was closed here: then with the log that it had. */
-    private void addGroup(LineageSpec spec, boolean format) throws IOException {
+    private void addGroup(RaftGroupSpec spec, boolean format) throws IOException {
         boolean fresh = format && !folder.unarchive(spec.lineage());
         ratis.addGroup(spec, fresh);
     }
@@ -318,7 +319,7 @@ public final class RaftHost implements AutoCloseable {
     }
 
     /** The members as this node knows them; empty when the lineage is not open. */
-    public List<Member> members(UUID lineage) {
+    public List<RaftMember> members(UUID lineage) {
         return ratis.members(lineage);
     }
 
@@ -328,12 +329,12 @@ public final class RaftHost implements AutoCloseable {
      *
      * @throws IOException when it was not done within the submit timeout
      */
-    public void addMember(UUID lineage, Member member) throws IOException {
+    public void addMember(UUID lineage, RaftMember member) throws IOException {
         memberChanges.addMember(lineage, member);
     }
 
     /** As {@link #addMember}, several in one step: no place has a majority on the way. */
-    public void addMembers(UUID lineage, List<Member> added) throws IOException {
+    public void addMembers(UUID lineage, List<RaftMember> added) throws IOException {
         memberChanges.addMembers(lineage, added);
     }
 
@@ -349,7 +350,8 @@ public final class RaftHost implements AutoCloseable {
     }
 
     /** Changes the members in one step, from those that it has then; returns when that is committed. */
-    public void changeMembers(UUID lineage, UnaryOperator<List<Member>> change) throws IOException {
+    public void changeMembers(UUID lineage, UnaryOperator<List<RaftMember>> change)
+            throws IOException {
         memberChanges.reconfigure(lineage, change);
     }
 
@@ -359,7 +361,7 @@ public final class RaftHost implements AutoCloseable {
      */
     public synchronized void listenIfDemoted(UUID lineage) throws IOException {
         if (ratis.isDemoted(lineage)) {
-            LineageSpec spec = new LineageSpec(lineage, members(lineage));
+            RaftGroupSpec spec = new RaftGroupSpec(lineage, members(lineage));
             removeGroup(lineage);
             addGroup(spec, false);
             showApplied(lineage);
@@ -377,9 +379,9 @@ public final class RaftHost implements AutoCloseable {
      * @param epoch of the proposer
      * @param operation the same when the same thing is asked again: then it is done once
      */
-    public CompletableFuture<Written> submit(
-            UUID lineage, Epoch epoch, Command command, UUID operation) {
-        ByteString bytes = new Entry(operation, epoch, 0, command).toBytes();
+    public CompletableFuture<CommittedWrite> submit(
+            UUID lineage, Epoch epoch, StateCommand command, UUID operation) {
+        ByteString bytes = new CommandEntry(operation, epoch, 0, command).toBytes();
         Message message = Message.valueOf(ClusterStateMachine.theirs(bytes));
         return CompletableFuture.supplyAsync(
                 () -> unchecked(() -> leaderCalls.write(lineage, message)), ratis.callers());
@@ -453,7 +455,7 @@ public final class RaftHost implements AutoCloseable {
      *
      * @throws IOException when the lineage is not open, or its log cannot be read
      */
-    public Tail readTail(UUID lineage) throws IOException {
+    public LogTail readTail(UUID lineage) throws IOException {
         return logReader.readTail(lineage);
     }
 
@@ -462,7 +464,7 @@ public final class RaftHost implements AutoCloseable {
      *
      * @throws IOException when the lineage is not open, or its log cannot be read
      */
-    public List<Tail.LogEntry> readLog(UUID lineage, long lastIndex) throws IOException {
+    public List<LogTail.LogEntry> readLog(UUID lineage, long lastIndex) throws IOException {
         return logReader.readLog(lineage, lastIndex);
     }
 
@@ -473,7 +475,8 @@ public final class RaftHost implements AutoCloseable {
      * @param lineage open, without state; this node need not lead it
      * @throws RefusedException when the lineage has a state already, or the epoch is not higher
      */
-    public Written seed(UUID lineage, Seed seed) throws IOException, RefusedException {
+    public CommittedWrite seed(UUID lineage, SeedSnapshot seed)
+            throws IOException, RefusedException {
         Optional<ClusterStateMachine> machine = Optional.ofNullable(machines.get(lineage));
         machine.ifPresent(m -> m.plants(Optional.of(seed.state())));
         try {
@@ -483,26 +486,30 @@ public final class RaftHost implements AutoCloseable {
         }
     }
 
-    private Written planted(UUID lineage, Seed seed) throws IOException, RefusedException {
+    private CommittedWrite planted(UUID lineage, SeedSnapshot seed)
+            throws IOException, RefusedException {
         ByteString bytes = seed.bytes();
         ByteString hash = seed.state().hash();
         Epoch epoch = seed.change().epoch();
         UUID id =
                 UUID.nameUUIDFromBytes(
                         (lineage + "/" + hash).getBytes(java.nio.charset.StandardCharsets.UTF_8));
-        step(lineage, epoch, new Command.SeedBegin(id, bytes.size(), hash));
+        step(lineage, epoch, new StateCommand.SeedBegin(id, bytes.size(), hash));
         int sequence = 0;
-        for (int at = 0; at < bytes.size(); at += Command.MAX_SEED_CHUNK) {
-            int end = Math.min(bytes.size(), at + Command.MAX_SEED_CHUNK);
-            step(lineage, epoch, new Command.SeedChunk(id, sequence++, bytes.substring(at, end)));
+        for (int at = 0; at < bytes.size(); at += StateCommand.MAX_SEED_CHUNK) {
+            int end = Math.min(bytes.size(), at + StateCommand.MAX_SEED_CHUNK);
+            step(
+                    lineage,
+                    epoch,
+                    new StateCommand.SeedChunk(id, sequence++, bytes.substring(at, end)));
         }
-        return step(lineage, epoch, new Command.SeedEnd(id, seed.change()));
+        return step(lineage, epoch, new StateCommand.SeedEnd(id, seed.change()));
     }
 
-    private Written step(UUID lineage, Epoch epoch, Command command)
+    private CommittedWrite step(UUID lineage, Epoch epoch, StateCommand command)
             throws IOException, RefusedException {
-        Written written = await(submit(lineage, epoch, command, UUID.randomUUID()));
-        if (written.reply() instanceof Reply.Refused refused) {
+        CommittedWrite written = await(submit(lineage, epoch, command, UUID.randomUUID()));
+        if (written.reply() instanceof CommandReply.Refused refused) {
             throw new RefusedException(refused);
         }
         return written;
@@ -535,7 +542,8 @@ public final class RaftHost implements AutoCloseable {
         tell(e -> e.applied(lineage, view.term(), view.index(), view.state()));
     }
 
-    void changed(UUID lineage, ClusterState state, long timeMicros, List<RecordEvent> changes) {
+    void changed(
+            UUID lineage, ClusterState state, long timeMicros, List<StateChangeEvent> changes) {
         tell(e -> e.changed(lineage, state, timeMicros, changes));
     }
 
@@ -560,8 +568,8 @@ public final class RaftHost implements AutoCloseable {
         tell(e -> e.membersChanged(lineage));
     }
 
-    private void tell(Consumer<RaftEvents> what) {
-        for (RaftEvents listener : events) {
+    private void tell(Consumer<RaftListener> what) {
+        for (RaftListener listener : events) {
             try {
                 what.accept(listener);
             } catch (RuntimeException e) {

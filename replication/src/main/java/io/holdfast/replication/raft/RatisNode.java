@@ -99,12 +99,12 @@ final class RatisNode {
                                 (_, _, message) -> LOG.warn("{}: {}", self, message)),
                         true);
         GrpcConfigKeys.TLS.setConf(p, config);
-        RevokedPeers revoked = new RevokedPeers(tls, config);
+        RevokedPeerFilter revoked = new RevokedPeerFilter(tls, config);
         GrpcConfigKeys.Server.setServicesCustomizer(
                 p,
                 (builder, types) ->
-                        revoked.customize(builder.intercept(new Addressee(self)), types));
-        p.put(PromptGrpc.IDENTITY, tls, TlsMaterial.class);
+                        revoked.customize(builder.intercept(new RecipientCheck(self)), types));
+        p.put(EagerCommitGrpc.IDENTITY, tls, TlsMaterial.class);
         return p;
     }
 
@@ -118,7 +118,7 @@ final class RatisNode {
     }
 
     /** A member as Ratis names it; notes whose certificate must answer at its address. */
-    RaftPeer remembered(Member member) {
+    RaftPeer remembered(RaftMember member) {
         dialled.put(member.raft().toString(), member.nodeId());
         return peer(member);
     }
@@ -180,7 +180,7 @@ final class RatisNode {
     }
 
     /** Adds the group of a lineage: {@code fresh} with an empty log, else with the log in its folder. */
-    void addGroup(LineageSpec spec, boolean fresh) throws IOException {
+    void addGroup(RaftGroupSpec spec, boolean fresh) throws IOException {
         RaftGroupId id = RaftGroupId.valueOf(spec.lineage());
         RaftGroup group =
                 RaftGroup.valueOf(id, spec.members().stream().map(this::remembered).toList());
@@ -292,15 +292,15 @@ final class RatisNode {
         return division(lineage).map(d -> d.getInfo().getCurrentTerm()).orElse(0L);
     }
 
-    List<Member> members(UUID lineage) {
+    List<RaftMember> members(UUID lineage) {
         return division(lineage)
                 .map(d -> {
                     RaftConfiguration conf = d.getRaftConf();
-                    List<Member> members = new ArrayList<>();
+                    List<RaftMember> members = new ArrayList<>();
                     conf.getCurrentPeers().forEach(p -> members.add(member(p, true)));
                     conf.getCurrentPeers(RaftProtos.RaftPeerRole.LISTENER)
                             .forEach(p -> members.add(member(p, false)));
-                    members.sort(Comparator.comparing(Member::nodeId));
+                    members.sort(Comparator.comparing(RaftMember::nodeId));
                     members.forEach(m -> dialled.put(m.raft().toString(), m.nodeId()));
                     return members;
                 })
@@ -312,7 +312,7 @@ final class RatisNode {
                 "Lineage " + lineage + " is not open at node " + nodeId + ".", null);
     }
 
-    private static RaftPeer peer(Member member) {
+    private static RaftPeer peer(RaftMember member) {
         return RaftPeer.newBuilder()
                 .setId(member.memberId())
                 .setAddress(member.raft().toString())
@@ -324,7 +324,7 @@ final class RatisNode {
                 .build();
     }
 
-    private static Member member(RaftPeer peer, boolean voter) {
+    private static RaftMember member(RaftPeer peer, boolean voter) {
         String id = peer.getId().toString();
         int hash = id.indexOf('#');
         int colon = peer.getAddress().lastIndexOf(':');
@@ -332,7 +332,7 @@ final class RatisNode {
         if (host.startsWith("[")) {
             host = host.substring(1, host.length() - 1);
         }
-        return new Member(
+        return new RaftMember(
                 id.substring(0, hash),
                 UUID.fromString(id.substring(hash + 1)),
                 Endpoint.of(host, Integer.parseInt(peer.getAddress().substring(colon + 1))),

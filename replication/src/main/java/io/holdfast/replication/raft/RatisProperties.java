@@ -1,6 +1,6 @@
 package io.holdfast.replication.raft;
 
-import io.holdfast.common.Listening;
+import io.holdfast.common.BindAddress;
 import io.holdfast.standard.Endpoint;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -21,10 +21,11 @@ final class RatisProperties {
 
     static RaftProperties of(Path folder, Endpoint address, RaftSettings s) {
         RaftProperties p = new RaftProperties();
-        org.apache.ratis.RaftConfigKeys.Rpc.setType(p, new PromptGrpc());
-        GrpcConfigKeys.Server.setHost(p, Listening.host(address.host()));
+        org.apache.ratis.RaftConfigKeys.Rpc.setType(p, new EagerCommitGrpc());
+        GrpcConfigKeys.Server.setHost(p, BindAddress.host(address.host()));
         GrpcConfigKeys.Server.setPort(p, address.requirePort());
-        // One stream to each follower keeps what PromptGrpc tells behind the entries that it tells
+        // One stream to each follower keeps what EagerCommitGrpc tells behind the entries that it
+        // tells
         // of.
         GrpcConfigKeys.Server.setHeartbeatChannel(p, false);
         RaftServerConfigKeys.setStorageDir(
@@ -62,7 +63,7 @@ final class RatisProperties {
         RaftServerConfigKeys.Log.setAsyncFlushEnabled(p, false);
         // An entry after each commit, to remember it: a second fsync of every member for each
         // write, and a
-        // follower hears of the commit after that. AppliedMark remembers it without.
+        // follower hears of the commit after that. AppliedIndexFile remembers it without.
         RaftServerConfigKeys.Log.setLogMetadataEnabled(p, false);
         RaftServerConfigKeys.Log.Appender.setSnapshotChunkSizeMax(p, SizeInBytes.valueOf("1MB"));
         RaftServerConfigKeys.Log.Appender.setWaitTimeMin(p, TimeDuration.ONE_MILLISECOND);

@@ -4,13 +4,13 @@ import com.google.common.collect.Lists;
 import io.holdfast.chunk.ChunkId;
 import io.holdfast.chunk.ChunkStore;
 import io.holdfast.chunk.FrameKind;
-import io.holdfast.chunk.HeldWalk;
 import io.holdfast.chunk.LogPosition;
 import io.holdfast.chunk.PieceHeader;
 import io.holdfast.chunk.StoreException;
-import io.holdfast.storage.client.Storage;
+import io.holdfast.chunk.StoredFrameWalker;
 import io.holdfast.storage.client.StorageClient;
 import io.holdfast.storage.client.StorageSession;
+import io.holdfast.storage.client.StorageTarget;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.BitSet;
@@ -24,12 +24,12 @@ import org.slf4j.LoggerFactory;
 import org.slf4j.event.Level;
 
 /**
- * Sends frames over one connection of a {@link Shipper}: asks what the peer lacks, sends that, commits pieces, and
- * notes each outcome in the shipper's book. Between any two frames the {@link Overtaker} may take its turn. The shipper
+ * Sends frames over one connection of a {@link FrameShipper}: asks what the peer lacks, sends that, commits pieces, and
+ * notes each outcome in the shipper's book. Between any two frames the {@link PriorityShipper} may take its turn. The shipper
  * says when; only its thread comes here.
  */
-final class FrameSender implements Overtaker.Line {
-    private static final Logger log = LoggerFactory.getLogger(Shipper.class);
+final class FrameSender implements PriorityShipper.PeerLink {
+    private static final Logger log = LoggerFactory.getLogger(FrameShipper.class);
     private static final int COMMIT_ROUNDS = 1_000;
 
     /** After this round of a commit, counted from 0, more than single chunks are lacking. */
@@ -46,7 +46,7 @@ final class FrameSender implements Overtaker.Line {
         /** False once the shipper is paused or closed. */
         boolean goOn();
 
-        /** As {@link Overtaker.Line#commit}. */
+        /** As {@link PriorityShipper.PeerLink#commit}. */
         Optional<List<ChunkId>> commit(byte[] pieceFrame) throws IOException;
 
         /** Whether a piece is not to be committed there. */
@@ -61,11 +61,11 @@ final class FrameSender implements Overtaker.Line {
 
     private final ChunkStore local;
     private final String peerName;
-    private final Storage client;
-    private final ShipBook book;
+    private final StorageTarget client;
+    private final ShipProgressTracker book;
     private final CatchUpMeter meter;
-    private final Overtaker overtaker;
-    private final PeerBudgets room;
+    private final PriorityShipper priority;
+    private final PeerSpaceBudgets room;
     private final Connection connection;
     private LogPosition next;
     private long sent;
@@ -73,18 +73,18 @@ final class FrameSender implements Overtaker.Line {
     FrameSender(
             ChunkStore local,
             String peerName,
-            Storage client,
-            ShipBook book,
+            StorageTarget client,
+            ShipProgressTracker book,
             CatchUpMeter meter,
-            Overtaker overtaker,
-            PeerBudgets room,
+            PriorityShipper priority,
+            PeerSpaceBudgets room,
             Connection connection) {
         this.local = local;
         this.peerName = peerName;
         this.client = client;
         this.book = book;
         this.meter = meter;
-        this.overtaker = overtaker;
+        this.priority = priority;
         this.room = room;
         this.connection = connection;
         this.next = book.resume();
@@ -108,9 +108,9 @@ final class FrameSender implements Overtaker.Line {
                 Lists.partition(book.stuckPieces(next), OFFERED_AT_ONCE)) {
             BitSet missing = missing(some.stream().map(ShipStatus.Unshipped::piece).toList());
             for (int i = 0; i < some.size() && connection.goOn(); i++) {
-                var _ = overtaker.takeTurn(this);
+                var _ = priority.takeTurn(this);
                 piece(
-                        new ChunkStore.Tailed(
+                        new ChunkStore.TailEntry(
                                 some.get(i).piece(),
                                 FrameKind.PIECE,
                                 0,
@@ -126,25 +126,25 @@ final class FrameSender implements Overtaker.Line {
      *
      * @return false when one must wait for room at the peer
      */
-    boolean ship(List<ChunkStore.Tailed> batch) throws IOException {
+    boolean ship(List<ChunkStore.TailEntry> batch) throws IOException {
         List<ChunkId> ids = new ArrayList<>(batch.size());
         batch.forEach(frame -> ids.add(frame.id()));
 
-        var _ = overtaker.takeTurn(this); // also where the first frame fails again and again
+        var _ = priority.takeTurn(this); // also where the first frame fails again and again
         BitSet missing = missing(ids);
         if (!missing.isEmpty() && yieldsToPieces()) {
             return true;
         }
         for (int i = 0; i < batch.size() && connection.goOn(); i++) {
-            ChunkStore.Tailed frame = batch.get(i);
-            if (!missing.get(i) && overtaker.hasSent(frame.id())) {
+            ChunkStore.TailEntry frame = batch.get(i);
+            if (!missing.get(i) && priority.hasSent(frame.id())) {
                 meter.movedAhead(frame.after(), frame.frameBytes());
             }
             if (frame.kind() == FrameKind.PIECE) {
 
                 piece(frame, missing.get(i));
             } else if (missing.get(i)) {
-                if (!takeRoom(PeerBudgets.LOG, frame.frameBytes())) {
+                if (!takeRoom(PeerSpaceBudgets.LOG, frame.frameBytes())) {
                     settle();
                     return false;
                 }
@@ -155,7 +155,7 @@ final class FrameSender implements Overtaker.Line {
             }
             next = frame.after();
             book.mark(sent, next);
-            if (overtaker.takeTurn(this)) {
+            if (priority.takeTurn(this)) {
                 missing = missing(ids);
             }
         }
@@ -168,9 +168,9 @@ final class FrameSender implements Overtaker.Line {
         askForRoom();
         long rest = local.stretch(next, local.durableEnd()).bytes();
         if (room.isShortOf(rest) || connection.mayBeAFlood(rest)) {
-            return overtaker.goesFirst(next, this);
+            return priority.goesFirst(next, this);
         }
-        overtaker.fits();
+        priority.fits();
         return false;
     }
 
@@ -235,7 +235,7 @@ final class FrameSender implements Overtaker.Line {
                 i = missing.nextSetBit(i + 1)) {
             log.warn("Piece {} was shipped to {}, which lacks it", pieces.get(i), peerName);
             piece(
-                    new ChunkStore.Tailed(
+                    new ChunkStore.TailEntry(
                             pieces.get(i), FrameKind.PIECE, 0, next, Optional.empty()),
                     true);
         }
@@ -254,7 +254,7 @@ final class FrameSender implements Overtaker.Line {
     }
 
     /** Sends a DATA or NODE frame; a damaged one is noted instead. */
-    private void send(ChunkStore.Tailed frame) throws IOException {
+    private void send(ChunkStore.TailEntry frame) throws IOException {
         byte[] bytes;
         try {
             bytes = local.read(frame.id());
@@ -297,7 +297,7 @@ final class FrameSender implements Overtaker.Line {
     }
 
     /** Commits a piece at the peer, giving it whatever it still lacks. */
-    private void piece(ChunkStore.Tailed frame, boolean missing) throws IOException {
+    private void piece(ChunkStore.TailEntry frame, boolean missing) throws IOException {
         ChunkId id = frame.id();
         if (!missing) {
             book.committed(id);
@@ -335,7 +335,7 @@ final class FrameSender implements Overtaker.Line {
             boolean progress = false;
             try {
                 for (ChunkId lacking : lacks) {
-                    var _ = overtaker.takeTurn(this);
+                    var _ = priority.takeTurn(this);
                     progress |= tried.add(lacking) && sendAgain(owner, lacking);
                 }
                 if (progress && round == LAST_SMALL_ROUND) {
@@ -370,7 +370,7 @@ final class FrameSender implements Overtaker.Line {
         settle();
         UUID pins = UUID.randomUUID();
         try {
-            HeldWalk walk = new HeldWalk(local.frames(pins));
+            StoredFrameWalker walk = new StoredFrameWalker(local.frames(pins));
             walk.add(piece);
             List<ChunkId> ids = new ArrayList<>();
             while (walk.hasNext()) {
@@ -391,7 +391,7 @@ final class FrameSender implements Overtaker.Line {
     private void offer(UUID owner, List<ChunkId> ids) throws IOException {
         BitSet missing = missing(ids);
         for (int i = missing.nextSetBit(0); i >= 0; i = missing.nextSetBit(i + 1)) {
-            var _ = overtaker.takeTurn(this);
+            var _ = priority.takeTurn(this);
             var _ = sendAgain(owner, ids.get(i));
         }
     }

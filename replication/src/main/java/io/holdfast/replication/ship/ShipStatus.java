@@ -59,7 +59,7 @@ public record ShipStatus(
         SHIPPING,
         /** The peer has all that is durable here, but for damage. */
         CAUGHT_UP,
-        /** Paused by {@link Shipper#pause}. */
+        /** Paused by {@link FrameShipper#pause}. */
         PAUSED,
         /** The peer has obeyed a higher epoch: stopped until this site knows it too. */
         STALE_EPOCH,

@@ -24,5 +24,5 @@ public record NodeStatus(
         long lastContactMicros,
         String version,
         ShipReport shipping,
-        MachineReport machine,
+        HostHealthReport machine,
         long mbrRevision) {}

@@ -1,16 +1,16 @@
 package io.holdfast.replication.site;
 
 import io.holdfast.modeswitch.SiteAck;
-import io.holdfast.replication.raft.LineageSpec;
+import io.holdfast.replication.raft.CommittedWrite;
+import io.holdfast.replication.raft.RaftGroupSpec;
 import io.holdfast.replication.raft.RaftHost;
 import io.holdfast.replication.raft.SubmitException;
-import io.holdfast.replication.raft.Written;
 import io.holdfast.replication.state.ClusterState;
-import io.holdfast.replication.state.Command;
-import io.holdfast.replication.state.Entry;
+import io.holdfast.replication.state.CommandEntry;
+import io.holdfast.replication.state.CommandReply;
 import io.holdfast.replication.state.JobRecord;
-import io.holdfast.replication.state.Reply;
-import io.holdfast.replication.state.Tail;
+import io.holdfast.replication.state.LogTail;
+import io.holdfast.replication.state.StateCommand;
 import io.holdfast.standard.Epoch;
 import io.holdfast.transport.epoch.EpochGuard;
 import io.holdfast.transport.epoch.StaleEpochException;
@@ -36,7 +36,7 @@ public class RaftSiteHandler implements SiteHandler {
     private final EpochGuard guard;
     private final SiteAckSender sender;
     private final Supplier<NodeStatus> status;
-    private volatile @Nullable ProtectionWatch watch;
+    private volatile @Nullable SiteAckWaiter watch;
 
     /**
      * A handler.
@@ -56,13 +56,13 @@ public class RaftSiteHandler implements SiteHandler {
     }
 
     /** Where acknowledgements go from now on: set while this node leads, cleared when it does not. */
-    public void watch(Optional<ProtectionWatch> newWatch) {
+    public void watch(Optional<SiteAckWaiter> newWatch) {
         watch = newWatch.orElse(null);
     }
 
     @Override
     public AckAnswer ack(SiteAck ack) {
-        ProtectionWatch current = watch;
+        SiteAckWaiter current = watch;
         if (current == null || !current.book().lineage().equals(ack.lineage())) {
             return new AckAnswer(-1, false);
         }
@@ -75,7 +75,7 @@ public class RaftSiteHandler implements SiteHandler {
     }
 
     @Override
-    public SiteDescription describe(Optional<Epoch> callerEpoch) throws IOException {
+    public NodeDescription describe(Optional<Epoch> callerEpoch) throws IOException {
         NodeStatus node = status.get();
         Optional<UUID> lineage = node.lineage().filter(host::isOpen);
         ClusterState state = ClusterState.empty();
@@ -86,7 +86,7 @@ public class RaftSiteHandler implements SiteHandler {
             applied = host.appliedIndex(lineage.get());
             last = host.lastIndex(lineage.get());
         }
-        return new SiteDescription(
+        return new NodeDescription(
                 nodeId,
                 incarnation,
                 node.site(),
@@ -121,26 +121,26 @@ public class RaftSiteHandler implements SiteHandler {
     }
 
     @Override
-    public Tail readTail(UUID lineage, Epoch epoch) throws IOException, StaleEpochException {
+    public LogTail readTail(UUID lineage, Epoch epoch) throws IOException, StaleEpochException {
         raise(epoch);
         return host.readTail(lineage);
     }
 
     @Override
-    public Tail readNewestTail(Epoch epoch) throws IOException, StaleEpochException {
+    public LogTail readNewestTail(Epoch epoch) throws IOException, StaleEpochException {
         raise(epoch);
-        List<Tail> open = new ArrayList<>();
+        List<LogTail> open = new ArrayList<>();
         for (UUID lineage : host.lineages()) {
             open.add(host.readTail(lineage));
         }
-        return Tail.newest(open)
+        return LogTail.newest(open)
                 .orElseThrow(() ->
                         new SubmitException.Unavailable(
                                 "Node " + nodeId + " has no lineage's record whole.", null));
     }
 
     @Override
-    public long openLineage(LineageSpec spec, Epoch epoch, boolean join)
+    public long openLineage(RaftGroupSpec spec, Epoch epoch, boolean join)
             throws IOException, StaleEpochException {
         raise(epoch);
         if (join) {
@@ -160,10 +160,13 @@ public class RaftSiteHandler implements SiteHandler {
     }
 
     @Override
-    public void handOver(Epoch epoch, Entry part) throws IOException {
+    public void handOver(Epoch epoch, CommandEntry part) throws IOException {
         boolean report =
                 switch (part.command()) {
-                    case Command.ReportBegin _, Command.ReportChunk _, Command.ReportEnd _ -> true;
+                    case StateCommand.ReportBegin _,
+                            StateCommand.ReportChunk _,
+                            StateCommand.ReportEnd _ ->
+                            true;
                     default -> false;
                 };
         if (!report) {
@@ -172,9 +175,9 @@ public class RaftSiteHandler implements SiteHandler {
                             + part.command().getClass().getSimpleName()
                             + ".");
         }
-        Written written =
+        CommittedWrite written =
                 RaftHost.await(host.submit(lineage(), epoch, part.command(), part.operation()));
-        if (written.reply() instanceof Reply.Refused refused) {
+        if (written.reply() instanceof CommandReply.Refused refused) {
             throw new IllegalArgumentException(refused.message() + " " + refused.next());
         }
     }
@@ -194,7 +197,7 @@ public class RaftSiteHandler implements SiteHandler {
     }
 
     @Override
-    public Recovered recover(Epoch epoch, UUID fromLineage, List<JobRecord> jobs)
+    public RecoveredJobs recover(Epoch epoch, UUID fromLineage, List<JobRecord> jobs)
             throws IOException {
         UUID lineage = lineage();
         List<UUID> merged = new ArrayList<>();
@@ -204,20 +207,20 @@ public class RaftSiteHandler implements SiteHandler {
                     UUID.nameUUIDFromBytes(
                             ("recover/" + epoch + "/" + fromLineage + "/" + job.id())
                                     .getBytes(StandardCharsets.UTF_8));
-            Written written =
+            CommittedWrite written =
                     RaftHost.await(
                             host.submit(
                                     lineage,
                                     epoch,
-                                    new Command.PieceRecovered(job, fromLineage),
+                                    new StateCommand.PieceRecovered(job, fromLineage),
                                     operation));
             switch (written.reply()) {
-                case Reply.Done done -> (done.version() == 1 ? merged : known).add(job.id());
-                case Reply.Refused refused ->
+                case CommandReply.Done done -> (done.version() == 1 ? merged : known).add(job.id());
+                case CommandReply.Refused refused ->
                         throw new IllegalArgumentException(
                                 refused.message() + " " + refused.next());
             }
         }
-        return new Recovered(merged, known);
+        return new RecoveredJobs(merged, known);
     }
 }

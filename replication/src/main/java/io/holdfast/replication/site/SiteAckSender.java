@@ -2,7 +2,7 @@ package io.holdfast.replication.site;
 
 import io.grpc.Channel;
 import io.holdfast.modeswitch.SiteAck;
-import io.holdfast.replication.raft.RaftEvents;
+import io.holdfast.replication.raft.RaftListener;
 import io.holdfast.replication.state.ClusterState;
 import io.holdfast.standard.Epoch;
 import java.time.Duration;
@@ -21,13 +21,13 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Tells the leader of each lineage how far this member has applied it: a {@link RaftEvents} listener
+ * Tells the leader of each lineage how far this member has applied it: a {@link RaftListener} listener
  * with one virtual thread, which sends the newest index only, connects again after a failure, and
  * repeats itself every {@link #REPEAT} so that silence means something.
  *
  * <p>It keeps the promise: once {@link #gate} has returned, nothing of a lower epoch is acknowledged.
  */
-public final class SiteAckSender implements RaftEvents, AutoCloseable {
+public final class SiteAckSender implements RaftListener, AutoCloseable {
     /** How often the last index is told again. */
     public static final Duration REPEAT = Duration.ofSeconds(1);
 
@@ -200,7 +200,7 @@ public final class SiteAckSender implements RaftEvents, AutoCloseable {
     }
 
     /** A stream's life as its own callbacks see it. Under the lock. */
-    private static final class Life {
+    private static final class StreamState {
         SiteClient.@Nullable AckStream opened;
         boolean ended;
     }
@@ -208,7 +208,7 @@ public final class SiteAckSender implements RaftEvents, AutoCloseable {
     private SiteClient.AckStream open(Channel channel, Progress progress) {
         // The stream's end is told on another thread, perhaps after a newer stream was opened, or
         // before this one is noted: a connection that is refused ends it at once.
-        Life life = new Life();
+        StreamState life = new StreamState();
         SiteClient.AckStream stream =
                 new SiteClient(channel, REPEAT).acks(answers, e -> broken(progress, life, e));
         life.opened = stream;
@@ -219,7 +219,7 @@ public final class SiteAckSender implements RaftEvents, AutoCloseable {
         return stream;
     }
 
-    private void broken(Progress progress, Life life, Throwable cause) {
+    private void broken(Progress progress, StreamState life, Throwable cause) {
         LOG.debug("{}: a stream of acknowledgements ended", nodeId, cause);
         lock.lock();
         try {

@@ -15,17 +15,17 @@ import io.holdfast.replication.proto.site.v1.RecoverReply;
 import io.holdfast.replication.proto.site.v1.RecoverRequest;
 import io.holdfast.replication.proto.site.v1.SiteGrpc;
 import io.holdfast.replication.proto.site.v1.WitnessRequest;
-import io.holdfast.replication.raft.LineageMessages;
-import io.holdfast.replication.raft.LineageSpec;
-import io.holdfast.replication.state.Command;
-import io.holdfast.replication.state.Entry;
+import io.holdfast.replication.raft.LineageProtoCodec;
+import io.holdfast.replication.raft.RaftGroupSpec;
+import io.holdfast.replication.state.CommandEntry;
+import io.holdfast.replication.state.DivergenceReport;
 import io.holdfast.replication.state.JobRecord;
-import io.holdfast.replication.state.ReturnReport;
-import io.holdfast.replication.state.Tail;
+import io.holdfast.replication.state.LogTail;
+import io.holdfast.replication.state.StateCommand;
 import io.holdfast.standard.Epoch;
-import io.holdfast.transport.wire.Errors;
 import io.holdfast.transport.wire.RemoteException;
-import io.holdfast.transport.wire.Wire;
+import io.holdfast.transport.wire.RpcErrors;
+import io.holdfast.transport.wire.WireCodec;
 import java.security.MessageDigest;
 import java.security.NoSuchAlgorithmException;
 import java.time.Duration;
@@ -65,17 +65,17 @@ public final class SiteClient {
         try {
             return call.get();
         } catch (RuntimeException e) {
-            throw Errors.of(e);
+            throw RpcErrors.of(e);
         }
     }
 
     /** Who is there. */
-    public SiteDescription describe(Optional<Epoch> ownEpoch) throws RemoteException {
+    public NodeDescription describe(Optional<Epoch> ownEpoch) throws RemoteException {
         return call(() ->
-                SiteMessages.of(
+                SiteProtoCodec.of(
                         stub(1).describe(
                                         DescribeRequest.newBuilder()
-                                                .setEpoch(SiteMessages.epoch(ownEpoch))
+                                                .setEpoch(SiteProtoCodec.epoch(ownEpoch))
                                                 .build())));
     }
 
@@ -98,31 +98,32 @@ public final class SiteClient {
                                             .build());
             return new Promised(
                     Epoch.decode(reply.getPromise()),
-                    Wire.uuid(reply.getIncarnation(), "incarnation"));
+                    WireCodec.uuid(reply.getIncarnation(), "incarnation"));
         });
     }
 
     /** All the other holds of a lineage; {@code epoch} is what it has promised. */
-    public Tail readTail(UUID lineage, Epoch epoch) throws RemoteException {
-        return tail(ReadTailRequest.newBuilder().setLineage(Wire.bytes(lineage)), epoch);
+    public LogTail readTail(UUID lineage, Epoch epoch) throws RemoteException {
+        return tail(ReadTailRequest.newBuilder().setLineage(WireCodec.bytes(lineage)), epoch);
     }
 
     /** All the other holds of the newest lineage that it has whole. */
-    public Tail readNewestTail(Epoch epoch) throws RemoteException {
+    public LogTail readNewestTail(Epoch epoch) throws RemoteException {
         return tail(ReadTailRequest.newBuilder(), epoch);
     }
 
-    private Tail tail(ReadTailRequest.Builder request, Epoch epoch) throws RemoteException {
+    private LogTail tail(ReadTailRequest.Builder request, Epoch epoch) throws RemoteException {
         return call(() ->
-                SiteMessages.receive(stub(10).readTail(request.setEpoch(epoch.encoded()).build())));
+                SiteProtoCodec.receive(
+                        stub(10).readTail(request.setEpoch(epoch.encoded()).build())));
     }
 
     /** Lets the other open a lineage, see {@link SiteHandler#openLineage}. */
-    public long openLineage(LineageSpec spec, Epoch epoch, boolean join) throws RemoteException {
+    public long openLineage(RaftGroupSpec spec, Epoch epoch, boolean join) throws RemoteException {
         return call(() ->
                 stub(1).openLineage(
                                 OpenLineageRequest.newBuilder()
-                                        .setSpec(LineageMessages.toProto(spec))
+                                        .setSpec(LineageProtoCodec.toProto(spec))
                                         .setEpoch(epoch.encoded())
                                         .setJoin(join)
                                         .build())
@@ -134,7 +135,7 @@ public final class SiteClient {
         return call(() ->
                 stub(1).closeLineage(
                                 CloseLineageRequest.newBuilder()
-                                        .setLineage(Wire.bytes(lineage))
+                                        .setLineage(WireCodec.bytes(lineage))
                                         .setEpoch(epoch.encoded())
                                         .setReason(reason)
                                         .build())
@@ -142,20 +143,20 @@ public final class SiteClient {
     }
 
     /** Offers completed jobs of a lineage that was left behind. Harmless when repeated. */
-    public Recovered recover(Epoch epoch, UUID fromLineage, List<JobRecord> jobs)
+    public RecoveredJobs recover(Epoch epoch, UUID fromLineage, List<JobRecord> jobs)
             throws RemoteException {
         return call(() -> {
             RecoverReply reply =
                     stub(10).recover(
                                     RecoverRequest.newBuilder()
                                             .setEpoch(epoch.encoded())
-                                            .setLineage(Wire.bytes(fromLineage))
+                                            .setLineage(WireCodec.bytes(fromLineage))
                                             .addAllJobs(
                                                     jobs.stream().map(JobRecord::toProto).toList())
                                             .build());
-            return new Recovered(
-                    reply.getMergedList().stream().map(b -> Wire.uuid(b, "job")).toList(),
-                    reply.getKnownList().stream().map(b -> Wire.uuid(b, "job")).toList());
+            return new RecoveredJobs(
+                    reply.getMergedList().stream().map(b -> WireCodec.uuid(b, "job")).toList(),
+                    reply.getKnownList().stream().map(b -> WireCodec.uuid(b, "job")).toList());
         });
     }
 
@@ -164,20 +165,21 @@ public final class SiteClient {
      *
      * @param member the node that hands it over
      */
-    public void handOver(Epoch epoch, String member, ReturnReport report) throws RemoteException {
+    public void handOver(Epoch epoch, String member, DivergenceReport report)
+            throws RemoteException {
         ByteString bytes = report.toBytes();
         UUID id = UUID.randomUUID();
-        handOver(epoch, new Command.ReportBegin(member, id, bytes.size(), sha256(bytes)));
+        handOver(epoch, new StateCommand.ReportBegin(member, id, bytes.size(), sha256(bytes)));
         int sequence = 0;
-        for (int at = 0; at < bytes.size(); at += Command.MAX_SEED_CHUNK) {
-            int end = Math.min(bytes.size(), at + Command.MAX_SEED_CHUNK);
-            handOver(epoch, new Command.ReportChunk(id, sequence++, bytes.substring(at, end)));
+        for (int at = 0; at < bytes.size(); at += StateCommand.MAX_SEED_CHUNK) {
+            int end = Math.min(bytes.size(), at + StateCommand.MAX_SEED_CHUNK);
+            handOver(epoch, new StateCommand.ReportChunk(id, sequence++, bytes.substring(at, end)));
         }
-        handOver(epoch, new Command.ReportEnd(id));
+        handOver(epoch, new StateCommand.ReportEnd(id));
     }
 
-    private void handOver(Epoch epoch, Command part) throws RemoteException {
-        Entry entry = new Entry(UUID.randomUUID(), epoch, 0, part);
+    private void handOver(Epoch epoch, StateCommand part) throws RemoteException {
+        CommandEntry entry = new CommandEntry(UUID.randomUUID(), epoch, 0, part);
         var _ =
                 call(() ->
                         stub(2).handOver(
@@ -252,7 +254,7 @@ public final class SiteClient {
         return new AckStream() {
             @Override
             public void send(SiteAck ack) {
-                out.onNext(SiteMessages.toProto(ack));
+                out.onNext(SiteProtoCodec.toProto(ack));
             }
 
             @Override

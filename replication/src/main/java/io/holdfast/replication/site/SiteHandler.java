@@ -1,11 +1,11 @@
 package io.holdfast.replication.site;
 
 import io.holdfast.modeswitch.SiteAck;
-import io.holdfast.modeswitch.SiteAckBook;
-import io.holdfast.replication.raft.LineageSpec;
-import io.holdfast.replication.state.Entry;
+import io.holdfast.modeswitch.SiteAckTracker;
+import io.holdfast.replication.raft.RaftGroupSpec;
+import io.holdfast.replication.state.CommandEntry;
 import io.holdfast.replication.state.JobRecord;
-import io.holdfast.replication.state.Tail;
+import io.holdfast.replication.state.LogTail;
 import io.holdfast.standard.Epoch;
 import io.holdfast.transport.epoch.StaleEpochException;
 import java.io.IOException;
@@ -25,7 +25,7 @@ public interface SiteHandler {
     /**
      * What the leader answers to an acknowledgement.
      *
-     * @param protectedIndex as in {@link SiteAckBook#protectedIndex}
+     * @param protectedIndex as in {@link SiteAckTracker#protectedIndex}
      * @param admitted whether the member counts
      */
     record AckAnswer(long protectedIndex, boolean admitted) {}
@@ -38,7 +38,7 @@ public interface SiteHandler {
      *
      * @param callerEpoch the highest epoch that the caller knows
      */
-    SiteDescription describe(Optional<Epoch> callerEpoch) throws IOException;
+    NodeDescription describe(Optional<Epoch> callerEpoch) throws IOException;
 
     /**
      * Raises the promise: durable, and the gate for acknowledgements of lower epochs closed, when
@@ -49,13 +49,13 @@ public interface SiteHandler {
     Epoch promise(Epoch epoch, String reason) throws IOException, StaleEpochException;
 
     /** All this member holds of a lineage. {@code epoch} must have been promised. */
-    Tail readTail(UUID lineage, Epoch epoch) throws IOException, StaleEpochException;
+    LogTail readTail(UUID lineage, Epoch epoch) throws IOException, StaleEpochException;
 
     /**
      * All this member holds of the newest lineage that it has whole ({@link
-     * io.holdfast.modeswitch.TailKey}). {@code epoch} must have been promised.
+     * io.holdfast.modeswitch.LogTailRank}). {@code epoch} must have been promised.
      */
-    Tail readNewestTail(Epoch epoch) throws IOException, StaleEpochException;
+    LogTail readNewestTail(Epoch epoch) throws IOException, StaleEpochException;
 
     /**
      * Opens a lineage.
@@ -63,7 +63,7 @@ public interface SiteHandler {
      * @param join whether it runs already
      * @return index applied here; -1 for nothing
      */
-    long openLineage(LineageSpec spec, Epoch epoch, boolean join)
+    long openLineage(RaftGroupSpec spec, Epoch epoch, boolean join)
             throws IOException, StaleEpochException;
 
     /** Closes and archives a lineage. @return where it lies; empty when it was not there */
@@ -71,7 +71,7 @@ public interface SiteHandler {
             throws IOException, StaleEpochException;
 
     /** Records the jobs that a returned site had completed. Served by the leader. */
-    Recovered recover(Epoch epoch, UUID fromLineage, List<JobRecord> jobs)
+    RecoveredJobs recover(Epoch epoch, UUID fromLineage, List<JobRecord> jobs)
             throws IOException, StaleEpochException;
 
     /**
@@ -85,7 +85,7 @@ public interface SiteHandler {
 
     /**
      * Records a part of what a returned site hands over: a {@link
-     * io.holdfast.replication.state.Command.ReportBegin}, a chunk, or the end. Served by the leader.
+     * io.holdfast.replication.state.StateCommand.ReportBegin}, a chunk, or the end. Served by the leader.
      */
-    void handOver(Epoch epoch, Entry part) throws IOException, StaleEpochException;
+    void handOver(Epoch epoch, CommandEntry part) throws IOException, StaleEpochException;
 }

@@ -4,7 +4,7 @@ import com.google.protobuf.ByteString;
 import io.grpc.stub.ServerCallStreamObserver;
 import io.grpc.stub.StreamObserver;
 import io.holdfast.agent.proto.v1.ErrorDetail;
-import io.holdfast.common.Alarms;
+import io.holdfast.common.SecurityAlarms;
 import io.holdfast.replication.proto.site.v1.AckReply;
 import io.holdfast.replication.proto.site.v1.CloseLineageReply;
 import io.holdfast.replication.proto.site.v1.CloseLineageRequest;
@@ -23,16 +23,16 @@ import io.holdfast.replication.proto.site.v1.SiteGrpc;
 import io.holdfast.replication.proto.site.v1.TailPart;
 import io.holdfast.replication.proto.site.v1.WitnessReply;
 import io.holdfast.replication.proto.site.v1.WitnessRequest;
-import io.holdfast.replication.raft.LineageMessages;
+import io.holdfast.replication.raft.LineageProtoCodec;
 import io.holdfast.replication.raft.SubmitException;
-import io.holdfast.replication.state.Entry;
+import io.holdfast.replication.state.CommandEntry;
 import io.holdfast.replication.state.JobRecord;
 import io.holdfast.replication.state.UnknownVersionException;
 import io.holdfast.standard.Epoch;
 import io.holdfast.transport.epoch.ImpossibleEpochException;
 import io.holdfast.transport.tls.PeerIdentity;
-import io.holdfast.transport.wire.Errors;
-import io.holdfast.transport.wire.Wire;
+import io.holdfast.transport.wire.RpcErrors;
+import io.holdfast.transport.wire.WireCodec;
 import java.util.Set;
 import java.util.UUID;
 import java.util.concurrent.locks.LockSupport;
@@ -46,14 +46,14 @@ public final class SiteService extends SiteGrpc.SiteImplBase {
 
     private final SiteHandler handler;
     private final UUID incarnation;
-    private final Alarms alarms;
+    private final SecurityAlarms alarms;
 
     /**
      * Serves a handler of the node whose Raft storage has this incarnation.
      *
      * @param alarms told of epochs that nobody can have, and of nodes that speak in another's name
      */
-    public SiteService(SiteHandler handler, UUID incarnation, Alarms alarms) {
+    public SiteService(SiteHandler handler, UUID incarnation, SecurityAlarms alarms) {
         this.handler = handler;
         this.incarnation = incarnation;
         this.alarms = alarms;
@@ -63,7 +63,7 @@ public final class SiteService extends SiteGrpc.SiteImplBase {
     private void requireSelf(PeerIdentity peer, String named) {
         if (!peer.id().equals(named)) {
             String message = "Refused " + peer + ": it speaks in the name of node " + named;
-            alarms.raise(peer.uri(), Alarms.WRONG_IDENTITY, message);
+            alarms.raise(peer.uri(), SecurityAlarms.WRONG_IDENTITY, message);
             throw new IllegalArgumentException(message);
         }
     }
@@ -89,26 +89,26 @@ public final class SiteService extends SiteGrpc.SiteImplBase {
             case ImpossibleEpochException impossible -> {
                 alarms.raise(
                         PeerIdentity.current().uri(),
-                        Alarms.IMPOSSIBLE_EPOCH,
+                        SecurityAlarms.IMPOSSIBLE_EPOCH,
                         String.valueOf(impossible.getMessage()));
-                yield Errors.fromHandler(impossible);
+                yield RpcErrors.fromHandler(impossible);
             }
             case SubmitException.Unavailable unavailable ->
-                    Errors.status(
+                    RpcErrors.status(
                             ErrorDetail.Code.UNAVAILABLE,
                             String.valueOf(unavailable.getMessage()),
                             "Try again later",
                             null);
             case UnknownVersionException version ->
-                    Errors.status(
+                    RpcErrors.status(
                             ErrorDetail.Code.WRONG_VERSION,
                             String.valueOf(version.getMessage()),
                             "Bring both programs to the same version",
                             null);
-            case io.holdfast.standard.FormatException format -> Errors.fromHandler(format);
+            case io.holdfast.standard.FormatException format -> RpcErrors.fromHandler(format);
             case IllegalArgumentException refused ->
-                    Errors.refused(String.valueOf(refused.getMessage()), "Correct the request");
-            default -> Errors.fromHandler(e);
+                    RpcErrors.refused(String.valueOf(refused.getMessage()), "Correct the request");
+            default -> RpcErrors.fromHandler(e);
         };
     }
 
@@ -126,7 +126,7 @@ public final class SiteService extends SiteGrpc.SiteImplBase {
                 }
                 try {
                     requireSelf(peer, ack.getNode());
-                    SiteHandler.AckAnswer answer = handler.ack(SiteMessages.of(ack));
+                    SiteHandler.AckAnswer answer = handler.ack(SiteProtoCodec.of(ack));
                     to.onNext(
                             AckReply.newBuilder()
                                     .setProtectedIndex(answer.protectedIndex())
@@ -157,8 +157,8 @@ public final class SiteService extends SiteGrpc.SiteImplBase {
         answer(
                 to,
                 () ->
-                        SiteMessages.toProto(
-                                handler.describe(SiteMessages.epoch(request.getEpoch()))));
+                        SiteProtoCodec.toProto(
+                                handler.describe(SiteProtoCodec.epoch(request.getEpoch()))));
     }
 
     @Override
@@ -168,11 +168,11 @@ public final class SiteService extends SiteGrpc.SiteImplBase {
                 () -> {
                     Epoch promise =
                             handler.promise(
-                                    SiteMessages.requireEpoch(request.getEpoch(), "promise"),
+                                    SiteProtoCodec.requireEpoch(request.getEpoch(), "promise"),
                                     request.getReason());
                     return PromiseReply.newBuilder()
                             .setPromise(promise.encoded())
-                            .setIncarnation(Wire.bytes(incarnation))
+                            .setIncarnation(WireCodec.bytes(incarnation))
                             .build();
                 });
     }
@@ -181,11 +181,12 @@ public final class SiteService extends SiteGrpc.SiteImplBase {
     public void readTail(ReadTailRequest request, StreamObserver<TailPart> to) {
         ServerCallStreamObserver<TailPart> call = (ServerCallStreamObserver<TailPart>) to;
         try {
-            Epoch promise = SiteMessages.requireEpoch(request.getEpoch(), "promise");
-            SiteMessages.send(
+            Epoch promise = SiteProtoCodec.requireEpoch(request.getEpoch(), "promise");
+            SiteProtoCodec.send(
                     request.getLineage().isEmpty()
                             ? handler.readNewestTail(promise)
-                            : handler.readTail(Wire.uuid(request.getLineage(), "lineage"), promise),
+                            : handler.readTail(
+                                    WireCodec.uuid(request.getLineage(), "lineage"), promise),
                     part -> {
                         // On a virtual thread: the receiver sets the pace.
                         while (!call.isReady() && !call.isCancelled()) {
@@ -208,8 +209,8 @@ public final class SiteService extends SiteGrpc.SiteImplBase {
                         OpenLineageReply.newBuilder()
                                 .setAppliedIndex(
                                         handler.openLineage(
-                                                LineageMessages.of(request.getSpec()),
-                                                SiteMessages.requireEpoch(
+                                                LineageProtoCodec.of(request.getSpec()),
+                                                SiteProtoCodec.requireEpoch(
                                                         request.getEpoch(), "epoch"),
                                                 request.getJoin()))
                                 .build());
@@ -223,8 +224,9 @@ public final class SiteService extends SiteGrpc.SiteImplBase {
                         CloseLineageReply.newBuilder()
                                 .setArchive(
                                         handler.closeLineage(
-                                                        Wire.uuid(request.getLineage(), "lineage"),
-                                                        SiteMessages.requireEpoch(
+                                                        WireCodec.uuid(
+                                                                request.getLineage(), "lineage"),
+                                                        SiteProtoCodec.requireEpoch(
                                                                 request.getEpoch(), "epoch"),
                                                         request.getReason())
                                                 .map(Object::toString)
@@ -237,10 +239,10 @@ public final class SiteService extends SiteGrpc.SiteImplBase {
         answer(
                 to,
                 () -> {
-                    Recovered recovered =
+                    RecoveredJobs recovered =
                             handler.recover(
-                                    SiteMessages.requireEpoch(request.getEpoch(), "epoch"),
-                                    Wire.uuid(request.getLineage(), "lineage"),
+                                    SiteProtoCodec.requireEpoch(request.getEpoch(), "epoch"),
+                                    WireCodec.uuid(request.getLineage(), "lineage"),
                                     request.getJobsList().stream().map(JobRecord::of).toList());
                     return RecoverReply.newBuilder()
                             .addAllMerged(bytes(recovered.merged()))
@@ -255,8 +257,8 @@ public final class SiteService extends SiteGrpc.SiteImplBase {
                 to,
                 () -> {
                     handler.handOver(
-                            SiteMessages.requireEpoch(request.getEpoch(), "epoch"),
-                            Entry.parse(request.getEntry()));
+                            SiteProtoCodec.requireEpoch(request.getEpoch(), "epoch"),
+                            CommandEntry.parse(request.getEntry()));
                     return HandOverReply.getDefaultInstance();
                 });
     }
@@ -279,6 +281,6 @@ public final class SiteService extends SiteGrpc.SiteImplBase {
     }
 
     private static java.util.List<ByteString> bytes(java.util.List<UUID> ids) {
-        return ids.stream().map(Wire::bytes).toList();
+        return ids.stream().map(WireCodec::bytes).toList();
     }
 }

@@ -7,11 +7,11 @@ import java.util.TreeMap;
 import java.util.UUID;
 
 /** What each alert has told, so that the next leader, at whichever site, does not tell it again. */
-final class AlertSection extends Section {
+final class AlertSection extends StateSection {
     /** By the id of the alert's resource, with which a book comes and goes. */
-    PersistentMap<UUID, AlertBook> books = PersistentMap.empty();
+    PersistentMap<UUID, SentAlerts> books = PersistentMap.empty();
 
-    AlertSection(Sections all) {
+    AlertSection(StateSections all) {
         super(all);
     }
 
@@ -20,9 +20,9 @@ final class AlertSection extends Section {
         books.forEach(e -> {
             var book =
                     b.addAlertBooksBuilder()
-                            .setAlert(Codec.uuid(e.getKey()))
+                            .setAlert(ValueCodec.uuid(e.getKey()))
                             .setMessages(e.getValue().messages())
-                            .setEpoch(Codec.epoch(e.getValue().epoch()));
+                            .setEpoch(ValueCodec.epoch(e.getValue().epoch()));
             e.getValue()
                     .open()
                     .forEach((key, micros) -> book.addOpenBuilder().setKey(key).setMicros(micros));
@@ -36,14 +36,15 @@ final class AlertSection extends Section {
             book.getOpenList().forEach(o -> open.put(o.getKey(), o.getMicros()));
             books =
                     books.with(
-                            Codec.uuid(book.getAlert()),
-                            new AlertBook(book.getMessages(), Codec.epoch(book.getEpoch()), open));
+                            ValueCodec.uuid(book.getAlert()),
+                            new SentAlerts(
+                                    book.getMessages(), ValueCodec.epoch(book.getEpoch()), open));
         }
     }
 
     void written(Resource resource) {
         if (resource.type() == Resource.Type.ALERT && !books.containsKey(resource.id())) {
-            books = books.with(resource.id(), new AlertBook(0, all.site.epoch, Map.of()));
+            books = books.with(resource.id(), new SentAlerts(0, all.site.epoch, Map.of()));
         }
     }
 
@@ -52,8 +53,8 @@ final class AlertSection extends Section {
     }
 
     /** Of an alert that was removed meanwhile nothing is kept. */
-    Reply told(Command.AlertTold c, long now) {
+    CommandReply told(StateCommand.AlertTold c, long now) {
         books.get(c.alert()).ifPresent(book -> books = books.with(c.alert(), book.after(c, now)));
-        return new Reply.Done(0);
+        return new CommandReply.Done(0);
     }
 }

@@ -34,13 +34,13 @@ public final class AuditChain {
     private final long size;
     private final PersistentMap<Long, String> lines;
     private final PersistentMap<Long, String> seals;
-    private final PersistentMap<String, Serials> sources;
+    private final PersistentMap<String, AuditSerialRanges> sources;
 
     private AuditChain(
             long size,
             PersistentMap<Long, String> lines,
             PersistentMap<Long, String> seals,
-            PersistentMap<String, Serials> sources) {
+            PersistentMap<String, AuditSerialRanges> sources) {
         this.size = size;
         this.lines = lines;
         this.seals = seals;
@@ -121,8 +121,8 @@ public final class AuditChain {
         return lacking;
     }
 
-    private Serials serials(String source) {
-        return sources.get(source).orElse(Serials.NONE);
+    private AuditSerialRanges serials(String source) {
+        return sources.get(source).orElse(AuditSerialRanges.NONE);
     }
 
     /** With what the record says of itself. */
@@ -167,7 +167,8 @@ public final class AuditChain {
                 bounded(sources.with(source, serials(source).with(noted.serial(), number))));
     }
 
-    private static PersistentMap<String, Serials> bounded(PersistentMap<String, Serials> all) {
+    private static PersistentMap<String, AuditSerialRanges> bounded(
+            PersistentMap<String, AuditSerialRanges> all) {
         return all.size() <= MOST_SOURCES
                 ? all
                 : all.without(
@@ -208,11 +209,11 @@ public final class AuditChain {
                     0,
                     "a hash for each full part, and the two newest parts");
         }
-        SortedMap<String, Serials> sources = new TreeMap<>();
+        SortedMap<String, AuditSerialRanges> sources = new TreeMap<>();
         for (var source : p.getSourcesList()) {
             TreeMap<Long, Long> ranges = new TreeMap<>();
             source.getRangesList().forEach(r -> ranges.put(r.getFirst(), r.getLast()));
-            sources.put(source.getName(), new Serials(ranges, source.getNewest()));
+            sources.put(source.getName(), new AuditSerialRanges(ranges, source.getNewest()));
         }
         return new AuditChain(
                 p.getSize(),

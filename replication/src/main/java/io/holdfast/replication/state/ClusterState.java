@@ -2,11 +2,11 @@ package io.holdfast.replication.state;
 
 import com.google.protobuf.ByteString;
 import io.holdfast.modeswitch.AckPolicy;
-import io.holdfast.modeswitch.Profile;
-import io.holdfast.modeswitch.ResolveTable;
-import io.holdfast.replication.state.Reply.Code;
-import io.holdfast.replication.state.Reply.Done;
-import io.holdfast.replication.state.Reply.Refused;
+import io.holdfast.modeswitch.AddressMap;
+import io.holdfast.modeswitch.FailoverProfile;
+import io.holdfast.replication.state.CommandReply.Code;
+import io.holdfast.replication.state.CommandReply.Done;
+import io.holdfast.replication.state.CommandReply.Refused;
 import io.holdfast.standard.Epoch;
 import io.holdfast.standard.Mbr;
 import io.holdfast.standard.Resource;
@@ -71,17 +71,17 @@ public final class ClusterState {
     /** The version of states that this program writes, and the only one it reads. */
     public static final int VERSION = 1;
 
-    private static final ClusterState EMPTY = new ClusterState(new Sections());
+    private static final ClusterState EMPTY = new ClusterState(new StateSections());
 
     /** Lists ask for each row, and the answer lies behind all pieces that have waited for a lost site. */
     private static final DerivedValues.Key<Optional<JobRecord>> KEPT_FROM =
             new DerivedValues.Key<>();
 
-    private final Sections s;
+    private final StateSections s;
     private final DerivedValues derived = new DerivedValues();
     private volatile @Nullable ByteString hash;
 
-    ClusterState(Sections sections) {
+    ClusterState(StateSections sections) {
         this.s = sections;
     }
 
@@ -133,7 +133,7 @@ public final class ClusterState {
     }
 
     /** What the resolver knows: made when it is first asked for, kept while no address changes. */
-    public ResolveTable addresses() {
+    public AddressMap addresses() {
         return s.resources.addresses();
     }
 
@@ -209,17 +209,17 @@ public final class ClusterState {
         return lost.isEmpty() ? all : all.stream().filter(j -> !lost.contains(j.id())).toList();
     }
 
-    /** Of the {@link #unprotectedPieces}, those that SYNC and a planned move wait for: see {@link Awaited}. */
+    /** Of the {@link #unprotectedPieces}, those that SYNC and a planned move wait for: see {@link AwaitedPieces}. */
     public List<JobRecord> awaitedPieces() {
         List<JobRecord> pieces = unprotectedPieces();
         return pieces.isEmpty()
                 ? pieces
-                : pieces.stream().filter(new Awaited(this)::includes).toList();
+                : pieces.stream().filter(new AwaitedPieces(this)::includes).toList();
     }
 
     /** Tells of a client and a time, in epoch microseconds, whether its agents were revoked since. Cheap. */
     public BiPredicate<UUID, Long> revokedSince() {
-        return new Awaited(this).revokedSince();
+        return new AwaitedPieces(this).revokedSince();
     }
 
     /** The completed jobs whose pieces were lost with a storage. */
@@ -232,47 +232,47 @@ public final class ClusterState {
     }
 
     /** The storages that were lost while their site went on, by address, the healed ones among them. */
-    public List<StorageMove> storageMoves() {
+    public List<FailedOverStorage> storageMoves() {
         return s.storages.moves.values().toList();
     }
 
     /** The expired pieces that may still be at a site, and those that one site keeps, by id. */
-    public List<Expiry> expiries() {
+    public List<ExpiredPiece> expiries() {
         return s.lifetime.expiries.list();
     }
 
     /** The expiry of a piece; empty when it has not expired, or is gone from both sites. */
-    public Optional<Expiry> expiry(UUID piece) {
+    public Optional<ExpiredPiece> expiry(UUID piece) {
         return s.lifetime.expiries.get(piece);
     }
 
     /** The site that keeps a piece alone, because it has expired at the other one. */
     public Optional<Site> keeper(UUID piece) {
-        return s.lifetime.expiries.get(piece).flatMap(Expiry::keeper);
+        return s.lifetime.expiries.get(piece).flatMap(ExpiredPiece::keeper);
     }
 
     /** The pieces and holds that are to end, by id. */
-    public List<Ending> endings() {
+    public List<PendingExpiry> endings() {
         return s.lifetime.endings.values().toList();
     }
 
     /** Of a piece or hold; empty when it is not to end. */
-    public Optional<Ending> ending(UUID id) {
+    public Optional<PendingExpiry> ending(UUID id) {
         return s.lifetime.endings.get(id);
     }
 
     /** What the readers of an alert have been told. */
-    public AlertBook alertBook(UUID alert) {
-        return s.alerts.books.get(alert).orElse(AlertBook.EMPTY);
+    public SentAlerts alertBook(UUID alert) {
+        return s.alerts.books.get(alert).orElse(SentAlerts.EMPTY);
     }
 
     /** The legal holds, by id. */
-    public List<Hold> holds() {
+    public List<LegalHold> holds() {
         return s.lifetime.holds.values().toList();
     }
 
     /** A hold that names this piece. */
-    public Optional<Hold> holdOn(UUID piece, UUID client) {
+    public Optional<LegalHold> holdOn(UUID piece, UUID client) {
         return s.lifetime.holds.values().filter(h -> h.holds(piece, client)).findFirst();
     }
 
@@ -282,7 +282,7 @@ public final class ClusterState {
     }
 
     /** The site that an operator has declared lost. */
-    public Optional<Abandonment> abandoned() {
+    public Optional<AbandonedSite> abandoned() {
         return Optional.ofNullable(s.site.abandoned);
     }
 
@@ -316,7 +316,7 @@ public final class ClusterState {
 
     /** The same state, taken from a store's copy at this time: for the seed of a new lineage. */
     public ClusterState recoveredAt(long micros) {
-        Sections next = new Sections(s);
+        StateSections next = new StateSections(s);
         next.site.recoveredMicros = micros;
         return new ClusterState(next);
     }
@@ -343,7 +343,7 @@ public final class ClusterState {
     }
 
     /** What it waits for then: {@code auto-failover-requires}. */
-    public Profile.Requires autoFailoverRequires() {
+    public FailoverProfile.Requires autoFailoverRequires() {
         return s.site.autoFailoverRequires;
     }
 
@@ -355,12 +355,12 @@ public final class ClusterState {
     }
 
     /** The loss ledger of the newest forced change of the active site; empty without one. */
-    public List<LossEntry> lossLedger() {
+    public List<PossiblyLostJob> lossLedger() {
         return s.site.loss;
     }
 
     /** What sites that returned after a forced change had of their own, oldest first. */
-    public List<ReturnReport> reports() {
+    public List<DivergenceReport> reports() {
         return s.returns.reports;
     }
 
@@ -374,7 +374,7 @@ public final class ClusterState {
         return s.site.epochs.stream()
                 .map(EpochRecord::change)
                 .filter(c -> c.epoch().equals(begun))
-                .map(Command.EpochChange::lineage)
+                .map(StateCommand.EpochChange::lineage)
                 .findFirst();
     }
 
@@ -393,7 +393,7 @@ public final class ClusterState {
     }
 
     /** How replication to the other site stands. */
-    public ReplState repl() {
+    public ReplicationStatus repl() {
         return s.site.repl;
     }
 
@@ -420,7 +420,7 @@ public final class ClusterState {
     }
 
     /** The planned switchover under way. */
-    public Optional<Draining> draining() {
+    public Optional<PendingSwitchover> draining() {
         return Optional.ofNullable(s.site.draining);
     }
 
@@ -469,7 +469,7 @@ public final class ClusterState {
      * @param entry with the leader's time
      * @param index of the entry in the log, larger than any before
      */
-    public Applied apply(Entry entry, long index) {
+    public ApplyResult apply(CommandEntry entry, long index) {
         return apply(entry, index, Optional.empty());
     }
 
@@ -477,19 +477,21 @@ public final class ClusterState {
      * The same where a seed may be on its way whose state is known: one with the hash that the seed
      * announces is taken as it is, instead of being read from bytes once more.
      */
-    public Applied apply(Entry entry, long index, Optional<ClusterState> known) {
-        Optional<JournalSection.Remembered> before = s.journal.operations.get(entry.operation());
+    public ApplyResult apply(CommandEntry entry, long index, Optional<ClusterState> known) {
+        Optional<AuditAndReplySection.CachedReply> before =
+                s.journal.operations.get(entry.operation());
         if (before.isPresent()) {
-            return new Applied(this, before.get().reply(), before.get().index(), List.of());
+            return new ApplyResult(this, before.get().reply(), before.get().index(), List.of());
         }
-        Sections next = new Sections(s);
-        Reply reply = wrongEpoch(entry).orElseGet(() -> next.perform(entry, index, known));
-        Sections result = reply instanceof Refused && !next.keepsOnRefusal ? new Sections(s) : next;
+        StateSections next = new StateSections(s);
+        CommandReply reply = wrongEpoch(entry).orElseGet(() -> next.perform(entry, index, known));
+        StateSections result =
+                reply instanceof Refused && !next.keepsOnRefusal ? new StateSections(s) : next;
         result.journal.remember(entry.operation(), index, reply);
-        return new Applied(new ClusterState(result), reply, index, result.events());
+        return new ApplyResult(new ClusterState(result), reply, index, result.events());
     }
 
-    private Optional<Reply> wrongEpoch(Entry entry) {
+    private Optional<CommandReply> wrongEpoch(CommandEntry entry) {
         if (entry.epoch().compareTo(s.site.epoch) < 0) {
             return Optional.of(
                     refused(
@@ -503,42 +505,42 @@ public final class ClusterState {
         }
         boolean changesEpoch =
                 switch (entry.command()) {
-                    case Command.EpochChange _,
-                            Command.SeedBegin _,
-                            Command.SeedChunk _,
-                            Command.SeedEnd _ ->
+                    case StateCommand.EpochChange _,
+                            StateCommand.SeedBegin _,
+                            StateCommand.SeedChunk _,
+                            StateCommand.SeedEnd _ ->
                             true;
-                    case Command.PutMbr _,
-                            Command.PutResource _,
-                            Command.DeleteResource _,
-                            Command.JobOpened _,
-                            Command.JobEnded _,
-                            Command.ProtectedMark _,
-                            Command.PieceRecovered _,
-                            Command.ReplStateChange _,
-                            Command.SwitchPrepare _,
-                            Command.SwitchAbort _,
-                            Command.SetSuspended _,
-                            Command.ReportBegin _,
-                            Command.ReportChunk _,
-                            Command.ReportEnd _,
-                            Command.ReportSigned _,
-                            Command.StorageFailover _,
-                            Command.StorageFailback _,
-                            Command.Expire _,
-                            Command.ExpirySettled _,
-                            Command.EndLater _,
-                            Command.TakeBack _,
-                            Command.HoldAdd _,
-                            Command.HoldRelease _,
-                            Command.GcBegin _,
-                            Command.GcEnd _,
-                            Command.AlertTold _,
-                            Command.AbandonSite _,
-                            Command.SetAutoFailover _,
-                            Command.SetAckPolicy _,
-                            Command.DeedsNoted _,
-                            Command.AuditNote _ ->
+                    case StateCommand.PutMbr _,
+                            StateCommand.PutResource _,
+                            StateCommand.DeleteResource _,
+                            StateCommand.JobOpened _,
+                            StateCommand.JobEnded _,
+                            StateCommand.ProtectedMark _,
+                            StateCommand.PieceRecovered _,
+                            StateCommand.ReplStateChange _,
+                            StateCommand.SwitchPrepare _,
+                            StateCommand.SwitchAbort _,
+                            StateCommand.SetSuspended _,
+                            StateCommand.ReportBegin _,
+                            StateCommand.ReportChunk _,
+                            StateCommand.ReportEnd _,
+                            StateCommand.ReportSigned _,
+                            StateCommand.StorageFailover _,
+                            StateCommand.StorageFailback _,
+                            StateCommand.Expire _,
+                            StateCommand.ExpirySettled _,
+                            StateCommand.EndLater _,
+                            StateCommand.TakeBack _,
+                            StateCommand.HoldAdd _,
+                            StateCommand.HoldRelease _,
+                            StateCommand.GcBegin _,
+                            StateCommand.GcEnd _,
+                            StateCommand.AlertTold _,
+                            StateCommand.AbandonSite _,
+                            StateCommand.SetAutoFailover _,
+                            StateCommand.SetAckPolicy _,
+                            StateCommand.DeedsNoted _,
+                            StateCommand.AuditNote _ ->
                             false;
                 };
         if (changesEpoch) {
@@ -570,7 +572,7 @@ public final class ClusterState {
     }
 
     /** Why a planned move is refused while a report is open. */
-    public static String unsigned(ReturnReport report) {
+    public static String unsigned(DivergenceReport report) {
         return "Refused: what site "
                 + report.epoch().site().word()
                 + " had changed in lineage "
@@ -605,7 +607,7 @@ public final class ClusterState {
     }
 
     /** Not to be changed. */
-    Sections sections() {
+    StateSections sections() {
         return s;
     }
 }

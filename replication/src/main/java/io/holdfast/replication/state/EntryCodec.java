@@ -3,7 +3,8 @@ package io.holdfast.replication.state;
 import com.google.protobuf.ByteString;
 import com.google.protobuf.InvalidProtocolBufferException;
 import io.holdfast.modeswitch.AckPolicy;
-import io.holdfast.modeswitch.Profile;
+import io.holdfast.modeswitch.FailoverProfile;
+import io.holdfast.replication.proto.cluster.v1.Entry;
 import io.holdfast.standard.NotedDeed;
 import io.holdfast.standard.Site;
 import java.util.Map;
@@ -15,383 +16,393 @@ import java.util.UUID;
 final class EntryCodec {
     private EntryCodec() {}
 
-    static io.holdfast.replication.proto.cluster.v1.Entry entry(Entry entry) {
+    static Entry entry(CommandEntry entry) {
         var b =
-                io.holdfast.replication.proto.cluster.v1.Entry.newBuilder()
-                        .setVersion(Entry.VERSION)
-                        .setOperation(Codec.uuid(entry.operation()))
-                        .setEpoch(Codec.epoch(entry.epoch()))
+                Entry.newBuilder()
+                        .setVersion(CommandEntry.VERSION)
+                        .setOperation(ValueCodec.uuid(entry.operation()))
+                        .setEpoch(ValueCodec.epoch(entry.epoch()))
                         .setTimeMicros(entry.timeMicros());
         switch (entry.command()) {
-            case Command.PutMbr c -> b.getPutMbrBuilder().setMbr(Codec.mbr(c.mbr()));
-            case Command.PutResource c ->
+            case StateCommand.PutMbr c -> b.getPutMbrBuilder().setMbr(ValueCodec.mbr(c.mbr()));
+            case StateCommand.PutResource c ->
                     b.getPutResourceBuilder()
-                            .setResource(Codec.resource(c.resource()))
+                            .setResource(ValueCodec.resource(c.resource()))
                             .setExpectedVersion(c.expectedVersion());
-            case Command.DeleteResource c ->
+            case StateCommand.DeleteResource c ->
                     b.getDeleteResourceBuilder()
-                            .setId(Codec.uuid(c.id()))
+                            .setId(ValueCodec.uuid(c.id()))
                             .setExpectedVersion(c.expectedVersion());
-            case Command.JobOpened c ->
+            case StateCommand.JobOpened c ->
                     b.getJobOpenedBuilder()
-                            .setJob(Codec.job(c.job()))
+                            .setJob(ValueCodec.job(c.job()))
                             .setKind(c.kind())
-                            .setClient(Codec.uuid(c.client()))
+                            .setClient(ValueCodec.uuid(c.client()))
                             .setLevel(c.level())
-                            .setContinues(Codec.optionalUuid(c.continues()));
-            case Command.JobEnded c -> {
+                            .setContinues(ValueCodec.optionalUuid(c.continues()));
+            case StateCommand.JobEnded c -> {
                 var end =
                         b.getJobEndedBuilder()
-                                .setJob(Codec.uuid(c.job()))
+                                .setJob(ValueCodec.uuid(c.job()))
                                 .setState(c.state().name())
-                                .setTotals(Codec.totals(c.totals()))
+                                .setTotals(ValueCodec.totals(c.totals()))
                                 .setMessage(c.message());
-                c.row().ifPresent(r -> end.setRow(Codec.row(r)));
+                c.row().ifPresent(r -> end.setRow(ValueCodec.row(r)));
                 c.pieceHeader().ifPresent(h -> end.setPieceHeader(ByteString.copyFrom(h.bytes())));
-                c.stored().ifPresent(s -> end.setStored(Codec.position(s)));
+                c.stored().ifPresent(s -> end.setStored(ValueCodec.position(s)));
             }
-            case Command.ProtectedMark c -> b.getProtectedMarkBuilder().setJob(Codec.uuid(c.job()));
-            case Command.PieceRecovered c ->
+            case StateCommand.ProtectedMark c ->
+                    b.getProtectedMarkBuilder().setJob(ValueCodec.uuid(c.job()));
+            case StateCommand.PieceRecovered c ->
                     b.getPieceRecoveredBuilder()
-                            .setJob(Codec.jobRecord(c.job()))
-                            .setFromLineage(Codec.uuid(c.fromLineage()));
-            case Command.ReplStateChange c ->
+                            .setJob(ValueCodec.jobRecord(c.job()))
+                            .setFromLineage(ValueCodec.uuid(c.fromLineage()));
+            case StateCommand.ReplStateChange c ->
                     b.getReplStateChangeBuilder()
                             .setState(c.state().mode().name())
                             .setSinceMicros(c.state().sinceMicros())
                             .setLastProtectedIndex(c.state().lastProtectedIndex());
-            case Command.EpochChange c -> b.setEpochChange(Codec.epochChange(c));
-            case Command.SwitchPrepare c ->
+            case StateCommand.EpochChange c -> b.setEpochChange(ValueCodec.epochChange(c));
+            case StateCommand.SwitchPrepare c ->
                     b.getSwitchPrepareBuilder()
                             .setTarget(c.target().word())
                             .setReason(c.reason())
                             .setOperator(c.operator())
                             .setLimitMillis(c.limitMillis());
-            case Command.SwitchAbort c -> b.getSwitchAbortBuilder().setReason(c.reason());
-            case Command.SetSuspended c ->
-                    b.getSetSuspendedBuilder().addAllClients(Codec.suspensions(c.clients()));
-            case Command.AuditNote c ->
+            case StateCommand.SwitchAbort c -> b.getSwitchAbortBuilder().setReason(c.reason());
+            case StateCommand.SetSuspended c ->
+                    b.getSetSuspendedBuilder().addAllClients(ValueCodec.suspensions(c.clients()));
+            case StateCommand.AuditNote c ->
                     b.getAuditNoteBuilder()
                             .setWho(c.who())
                             .setWhat(c.what())
                             .setSubject(c.subject());
-            case Command.DeedsNoted c ->
+            case StateCommand.DeedsNoted c ->
                     b.getDeedsNotedBuilder()
                             .setNode(c.node())
                             .setCarried(c.carried())
                             .addAllDeeds(c.deeds().stream().map(NotedDeed::line).toList());
-            case Command.SeedBegin c ->
+            case StateCommand.SeedBegin c ->
                     b.getSeedBeginBuilder()
-                            .setSeed(Codec.uuid(c.seed()))
+                            .setSeed(ValueCodec.uuid(c.seed()))
                             .setTotalBytes(c.totalBytes())
                             .setSha256(c.sha256());
-            case Command.SeedChunk c ->
+            case StateCommand.SeedChunk c ->
                     b.getSeedChunkBuilder()
-                            .setSeed(Codec.uuid(c.seed()))
+                            .setSeed(ValueCodec.uuid(c.seed()))
                             .setSequence(c.sequence())
                             .setData(c.data());
-            case Command.ReportBegin c ->
+            case StateCommand.ReportBegin c ->
                     b.getReportBeginBuilder()
                             .setMember(c.member())
-                            .setReport(Codec.uuid(c.report()))
+                            .setReport(ValueCodec.uuid(c.report()))
                             .setTotalBytes(c.totalBytes())
                             .setSha256(c.sha256());
-            case Command.ReportChunk c ->
+            case StateCommand.ReportChunk c ->
                     b.getReportChunkBuilder()
-                            .setReport(Codec.uuid(c.report()))
+                            .setReport(ValueCodec.uuid(c.report()))
                             .setSequence(c.sequence())
                             .setData(c.data());
-            case Command.ReportEnd c -> b.getReportEndBuilder().setReport(Codec.uuid(c.report()));
-            case Command.ReportSigned c ->
+            case StateCommand.ReportEnd c ->
+                    b.getReportEndBuilder().setReport(ValueCodec.uuid(c.report()));
+            case StateCommand.ReportSigned c ->
                     b.getReportSignedBuilder()
-                            .setLineage(Codec.uuid(c.lineage()))
+                            .setLineage(ValueCodec.uuid(c.lineage()))
                             .setWho(c.who())
                             .setReason(c.reason());
-            case Command.StorageFailover c ->
+            case StateCommand.StorageFailover c ->
                     b.getStorageFailoverBuilder()
-                            .setStorage(Codec.endpoint(c.storage()))
+                            .setStorage(ValueCodec.endpoint(c.storage()))
                             .setServedAt(c.servedAt().word())
-                            .addAllLost(c.lost().stream().map(Codec::uuid).toList())
+                            .addAllLost(c.lost().stream().map(ValueCodec::uuid).toList())
                             .setWho(c.who())
                             .setReason(c.reason());
-            case Command.StorageFailback c ->
+            case StateCommand.StorageFailback c ->
                     b.getStorageFailbackBuilder()
-                            .setStorage(Codec.endpoint(c.storage()))
-                            .addAllFound(c.found().stream().map(Codec::uuid).toList())
+                            .setStorage(ValueCodec.endpoint(c.storage()))
+                            .addAllFound(c.found().stream().map(ValueCodec::uuid).toList())
                             .setWho(c.who());
-            case Command.Expire c -> {
+            case StateCommand.Expire c -> {
                 var e =
                         b.getExpireBuilder()
                                 .setWho(c.who())
-                                .setOnlyAt(Codec.optionalSite(c.onlyAt()));
-                c.pieces().forEach(one -> e.addPieces(Codec.expiring(one)));
+                                .setOnlyAt(ValueCodec.optionalSite(c.onlyAt()));
+                c.pieces().forEach(one -> e.addPieces(ValueCodec.expiring(one)));
             }
-            case Command.EndLater c ->
+            case StateCommand.EndLater c ->
                     b.getEndLaterBuilder()
-                            .addAllPieces(c.pieces().stream().map(Codec::expiring).toList())
-                            .setHold(Codec.optionalUuid(c.hold()))
+                            .addAllPieces(c.pieces().stream().map(ValueCodec::expiring).toList())
+                            .setHold(ValueCodec.optionalUuid(c.hold()))
                             .setDueMicros(c.dueMicros())
                             .setWho(c.who())
                             .setReason(c.reason());
-            case Command.TakeBack c ->
+            case StateCommand.TakeBack c ->
                     b.getTakeBackBuilder()
-                            .addAllIds(c.ids().stream().map(Codec::uuid).toList())
+                            .addAllIds(c.ids().stream().map(ValueCodec::uuid).toList())
                             .setWho(c.who())
                             .setReason(c.reason());
-            case Command.ExpirySettled c ->
+            case StateCommand.ExpirySettled c ->
                     b.getExpirySettledBuilder()
-                            .addAllPieces(c.pieces().stream().map(Codec::uuid).toList());
-            case Command.HoldAdd c ->
+                            .addAllPieces(c.pieces().stream().map(ValueCodec::uuid).toList());
+            case StateCommand.HoldAdd c ->
                     b.getHoldAddBuilder()
-                            .setHold(Codec.uuid(c.hold()))
-                            .setPiece(Codec.optionalUuid(c.piece()))
-                            .setClient(Codec.optionalUuid(c.client()))
+                            .setHold(ValueCodec.uuid(c.hold()))
+                            .setPiece(ValueCodec.optionalUuid(c.piece()))
+                            .setClient(ValueCodec.optionalUuid(c.client()))
                             .setWho(c.who())
                             .setReason(c.reason());
-            case Command.HoldRelease c ->
+            case StateCommand.HoldRelease c ->
                     b.getHoldReleaseBuilder()
-                            .setHold(Codec.uuid(c.hold()))
+                            .setHold(ValueCodec.uuid(c.hold()))
                             .setWho(c.who())
                             .setReason(c.reason());
-            case Command.AlertTold c ->
+            case StateCommand.AlertTold c ->
                     b.getAlertToldBuilder()
-                            .setAlert(Codec.uuid(c.alert()))
+                            .setAlert(ValueCodec.uuid(c.alert()))
                             .setMessages(c.messages())
-                            .setEpoch(Codec.epoch(c.epoch()))
+                            .setEpoch(ValueCodec.epoch(c.epoch()))
                             .addAllBegun(c.begun())
                             .addAllEnded(c.ended());
-            case Command.GcBegin c ->
+            case StateCommand.GcBegin c ->
                     b.getGcBeginBuilder()
-                            .setRun(Codec.uuid(c.run()))
-                            .setStorage(Codec.endpoint(c.storage()))
+                            .setRun(ValueCodec.uuid(c.run()))
+                            .setStorage(ValueCodec.endpoint(c.storage()))
                             .setSite(c.site().word())
                             .setWork(c.work().name())
                             .setNode(c.node());
-            case Command.GcEnd c ->
+            case StateCommand.GcEnd c ->
                     b.getGcEndBuilder()
-                            .setRun(Codec.uuid(c.run()))
+                            .setRun(ValueCodec.uuid(c.run()))
                             .setOutcome(c.outcome())
                             .addAllReasons(c.reasons())
                             .setFrames(c.frames())
                             .setBytes(c.bytes());
-            case Command.AbandonSite c ->
+            case StateCommand.AbandonSite c ->
                     b.getAbandonSiteBuilder()
                             .setSite(c.site().word())
                             .setWho(c.who())
                             .setReason(c.reason());
-            case Command.SetAutoFailover c ->
+            case StateCommand.SetAutoFailover c ->
                     b.getSetAutoFailoverBuilder()
                             .setOn(c.on())
                             .setWho(c.who())
                             .setReason(c.reason())
-                            .setRequires(c.requires().map(Profile.Requires::word).orElse(""));
-            case Command.SetAckPolicy c ->
+                            .setRequires(
+                                    c.requires().map(FailoverProfile.Requires::word).orElse(""));
+            case StateCommand.SetAckPolicy c ->
                     b.getSetAckPolicyBuilder()
                             .setPolicy(c.policy().word())
                             .setWho(c.who())
                             .setReason(c.reason());
-            case Command.SeedEnd c ->
+            case StateCommand.SeedEnd c ->
                     b.getSeedEndBuilder()
-                            .setSeed(Codec.uuid(c.seed()))
-                            .setEpochChange(Codec.epochChange(c.change()));
+                            .setSeed(ValueCodec.uuid(c.seed()))
+                            .setEpochChange(ValueCodec.epochChange(c.change()));
         }
         return b.build();
     }
 
-    static Entry entry(ByteString bytes) {
+    static CommandEntry entry(ByteString bytes) {
         try {
-            var e = io.holdfast.replication.proto.cluster.v1.Entry.parseFrom(bytes);
-            Codec.requireVersion("a log entry", e.getVersion(), Entry.VERSION);
-            return new Entry(
-                    Codec.uuid(e.getOperation()),
-                    Codec.epoch(e.getEpoch()),
+            var e = Entry.parseFrom(bytes);
+            ValueCodec.requireVersion("a log entry", e.getVersion(), CommandEntry.VERSION);
+            return new CommandEntry(
+                    ValueCodec.uuid(e.getOperation()),
+                    ValueCodec.epoch(e.getEpoch()),
                     e.getTimeMicros(),
                     command(e));
         } catch (InvalidProtocolBufferException e) {
-            throw Codec.damaged("log entry", e);
+            throw ValueCodec.damaged("log entry", e);
         }
     }
 
-    private static Command command(io.holdfast.replication.proto.cluster.v1.Entry e) {
+    private static StateCommand command(Entry e) {
         return switch (e.getCommandCase()) {
-            case PUT_MBR -> new Command.PutMbr(Codec.mbr(e.getPutMbr().getMbr()));
+            case PUT_MBR -> new StateCommand.PutMbr(ValueCodec.mbr(e.getPutMbr().getMbr()));
             case PUT_RESOURCE ->
-                    new Command.PutResource(
-                            Codec.resource(e.getPutResource().getResource()),
+                    new StateCommand.PutResource(
+                            ValueCodec.resource(e.getPutResource().getResource()),
                             e.getPutResource().getExpectedVersion());
             case DELETE_RESOURCE ->
-                    new Command.DeleteResource(
-                            Codec.uuid(e.getDeleteResource().getId()),
+                    new StateCommand.DeleteResource(
+                            ValueCodec.uuid(e.getDeleteResource().getId()),
                             e.getDeleteResource().getExpectedVersion());
             case JOB_OPENED ->
-                    new Command.JobOpened(
-                            Codec.job(e.getJobOpened().getJob()),
+                    new StateCommand.JobOpened(
+                            ValueCodec.job(e.getJobOpened().getJob()),
                             e.getJobOpened().getKind(),
-                            Codec.uuid(e.getJobOpened().getClient()),
+                            ValueCodec.uuid(e.getJobOpened().getClient()),
                             e.getJobOpened().getLevel(),
-                            Codec.optionalUuid(e.getJobOpened().getContinues()));
+                            ValueCodec.optionalUuid(e.getJobOpened().getContinues()));
             case JOB_ENDED -> {
                 var c = e.getJobEnded();
-                yield new Command.JobEnded(
-                        Codec.uuid(c.getJob()),
+                yield new StateCommand.JobEnded(
+                        ValueCodec.uuid(c.getJob()),
                         JobState.ofWord(c.getState()),
-                        c.hasRow() ? Optional.of(Codec.row(c.getRow())) : Optional.empty(),
-                        Codec.chunkId(c.getPieceHeader()),
-                        Codec.totals(c.getTotals()),
+                        c.hasRow() ? Optional.of(ValueCodec.row(c.getRow())) : Optional.empty(),
+                        ValueCodec.chunkId(c.getPieceHeader()),
+                        ValueCodec.totals(c.getTotals()),
                         c.getMessage(),
                         c.hasStored()
-                                ? Optional.of(Codec.position(c.getStored()))
+                                ? Optional.of(ValueCodec.position(c.getStored()))
                                 : Optional.empty());
             }
             case PROTECTED_MARK ->
-                    new Command.ProtectedMark(Codec.uuid(e.getProtectedMark().getJob()));
+                    new StateCommand.ProtectedMark(ValueCodec.uuid(e.getProtectedMark().getJob()));
             case PIECE_RECOVERED ->
-                    new Command.PieceRecovered(
-                            Codec.jobRecord(e.getPieceRecovered().getJob()),
-                            Codec.uuid(e.getPieceRecovered().getFromLineage()));
+                    new StateCommand.PieceRecovered(
+                            ValueCodec.jobRecord(e.getPieceRecovered().getJob()),
+                            ValueCodec.uuid(e.getPieceRecovered().getFromLineage()));
             case REPL_STATE_CHANGE ->
-                    new Command.ReplStateChange(
-                            new ReplState(
-                                    ReplState.Mode.ofWord(e.getReplStateChange().getState()),
+                    new StateCommand.ReplStateChange(
+                            new ReplicationStatus(
+                                    ReplicationStatus.Mode.ofWord(
+                                            e.getReplStateChange().getState()),
                                     e.getReplStateChange().getSinceMicros(),
                                     e.getReplStateChange().getLastProtectedIndex()));
-            case EPOCH_CHANGE -> Codec.epochChange(e.getEpochChange());
+            case EPOCH_CHANGE -> ValueCodec.epochChange(e.getEpochChange());
             case SWITCH_PREPARE ->
-                    new Command.SwitchPrepare(
+                    new StateCommand.SwitchPrepare(
                             Site.ofWord(e.getSwitchPrepare().getTarget()),
                             e.getSwitchPrepare().getReason(),
                             e.getSwitchPrepare().getOperator(),
                             e.getSwitchPrepare().getLimitMillis());
-            case SWITCH_ABORT -> new Command.SwitchAbort(e.getSwitchAbort().getReason());
+            case SWITCH_ABORT -> new StateCommand.SwitchAbort(e.getSwitchAbort().getReason());
             case SET_SUSPENDED -> {
                 Map<UUID, String> clients = new TreeMap<>();
                 e.getSetSuspended()
                         .getClientsList()
-                        .forEach(s -> clients.put(Codec.uuid(s.getClient()), s.getReason()));
-                yield new Command.SetSuspended(clients);
+                        .forEach(s -> clients.put(ValueCodec.uuid(s.getClient()), s.getReason()));
+                yield new StateCommand.SetSuspended(clients);
             }
             case AUDIT_NOTE ->
-                    new Command.AuditNote(
+                    new StateCommand.AuditNote(
                             e.getAuditNote().getWho(),
                             e.getAuditNote().getWhat(),
                             e.getAuditNote().getSubject());
             case DEEDS_NOTED ->
-                    new Command.DeedsNoted(
+                    new StateCommand.DeedsNoted(
                             e.getDeedsNoted().getNode(),
                             e.getDeedsNoted().getDeedsList().stream()
                                     .map(NotedDeed::parse)
                                     .toList(),
                             e.getDeedsNoted().getCarried());
             case SEED_BEGIN ->
-                    new Command.SeedBegin(
-                            Codec.uuid(e.getSeedBegin().getSeed()),
+                    new StateCommand.SeedBegin(
+                            ValueCodec.uuid(e.getSeedBegin().getSeed()),
                             e.getSeedBegin().getTotalBytes(),
                             e.getSeedBegin().getSha256());
             case SEED_CHUNK ->
-                    new Command.SeedChunk(
-                            Codec.uuid(e.getSeedChunk().getSeed()),
+                    new StateCommand.SeedChunk(
+                            ValueCodec.uuid(e.getSeedChunk().getSeed()),
                             e.getSeedChunk().getSequence(),
                             e.getSeedChunk().getData());
             case SEED_END ->
-                    new Command.SeedEnd(
-                            Codec.uuid(e.getSeedEnd().getSeed()),
-                            Codec.epochChange(e.getSeedEnd().getEpochChange()));
+                    new StateCommand.SeedEnd(
+                            ValueCodec.uuid(e.getSeedEnd().getSeed()),
+                            ValueCodec.epochChange(e.getSeedEnd().getEpochChange()));
             case REPORT_BEGIN ->
-                    new Command.ReportBegin(
+                    new StateCommand.ReportBegin(
                             e.getReportBegin().getMember(),
-                            Codec.uuid(e.getReportBegin().getReport()),
+                            ValueCodec.uuid(e.getReportBegin().getReport()),
                             e.getReportBegin().getTotalBytes(),
                             e.getReportBegin().getSha256());
             case REPORT_CHUNK ->
-                    new Command.ReportChunk(
-                            Codec.uuid(e.getReportChunk().getReport()),
+                    new StateCommand.ReportChunk(
+                            ValueCodec.uuid(e.getReportChunk().getReport()),
                             e.getReportChunk().getSequence(),
                             e.getReportChunk().getData());
-            case REPORT_END -> new Command.ReportEnd(Codec.uuid(e.getReportEnd().getReport()));
+            case REPORT_END ->
+                    new StateCommand.ReportEnd(ValueCodec.uuid(e.getReportEnd().getReport()));
             case REPORT_SIGNED ->
-                    new Command.ReportSigned(
-                            Codec.uuid(e.getReportSigned().getLineage()),
+                    new StateCommand.ReportSigned(
+                            ValueCodec.uuid(e.getReportSigned().getLineage()),
                             e.getReportSigned().getWho(),
                             e.getReportSigned().getReason());
             case STORAGE_FAILOVER ->
-                    new Command.StorageFailover(
-                            Codec.endpoint(e.getStorageFailover().getStorage()),
+                    new StateCommand.StorageFailover(
+                            ValueCodec.endpoint(e.getStorageFailover().getStorage()),
                             Site.ofWord(e.getStorageFailover().getServedAt()),
-                            Codec.uuids(e.getStorageFailover().getLostList()),
+                            ValueCodec.uuids(e.getStorageFailover().getLostList()),
                             e.getStorageFailover().getWho(),
                             e.getStorageFailover().getReason());
             case STORAGE_FAILBACK ->
-                    new Command.StorageFailback(
-                            Codec.endpoint(e.getStorageFailback().getStorage()),
-                            Codec.uuids(e.getStorageFailback().getFoundList()),
+                    new StateCommand.StorageFailback(
+                            ValueCodec.endpoint(e.getStorageFailback().getStorage()),
+                            ValueCodec.uuids(e.getStorageFailback().getFoundList()),
                             e.getStorageFailback().getWho());
             case EXPIRE ->
-                    new Command.Expire(
-                            e.getExpire().getPiecesList().stream().map(Codec::expiring).toList(),
+                    new StateCommand.Expire(
+                            e.getExpire().getPiecesList().stream()
+                                    .map(ValueCodec::expiring)
+                                    .toList(),
                             e.getExpire().getWho(),
-                            Codec.optionalSite(e.getExpire().getOnlyAt()));
+                            ValueCodec.optionalSite(e.getExpire().getOnlyAt()));
             case END_LATER ->
-                    new Command.EndLater(
-                            e.getEndLater().getPiecesList().stream().map(Codec::expiring).toList(),
-                            Codec.optionalUuid(e.getEndLater().getHold()),
+                    new StateCommand.EndLater(
+                            e.getEndLater().getPiecesList().stream()
+                                    .map(ValueCodec::expiring)
+                                    .toList(),
+                            ValueCodec.optionalUuid(e.getEndLater().getHold()),
                             e.getEndLater().getDueMicros(),
                             e.getEndLater().getWho(),
                             e.getEndLater().getReason());
             case TAKE_BACK ->
-                    new Command.TakeBack(
-                            Codec.uuids(e.getTakeBack().getIdsList()),
+                    new StateCommand.TakeBack(
+                            ValueCodec.uuids(e.getTakeBack().getIdsList()),
                             e.getTakeBack().getWho(),
                             e.getTakeBack().getReason());
             case EXPIRY_SETTLED ->
-                    new Command.ExpirySettled(Codec.uuids(e.getExpirySettled().getPiecesList()));
+                    new StateCommand.ExpirySettled(
+                            ValueCodec.uuids(e.getExpirySettled().getPiecesList()));
             case HOLD_ADD ->
-                    new Command.HoldAdd(
-                            Codec.uuid(e.getHoldAdd().getHold()),
-                            Codec.optionalUuid(e.getHoldAdd().getPiece()),
-                            Codec.optionalUuid(e.getHoldAdd().getClient()),
+                    new StateCommand.HoldAdd(
+                            ValueCodec.uuid(e.getHoldAdd().getHold()),
+                            ValueCodec.optionalUuid(e.getHoldAdd().getPiece()),
+                            ValueCodec.optionalUuid(e.getHoldAdd().getClient()),
                             e.getHoldAdd().getWho(),
                             e.getHoldAdd().getReason());
             case HOLD_RELEASE ->
-                    new Command.HoldRelease(
-                            Codec.uuid(e.getHoldRelease().getHold()),
+                    new StateCommand.HoldRelease(
+                            ValueCodec.uuid(e.getHoldRelease().getHold()),
                             e.getHoldRelease().getWho(),
                             e.getHoldRelease().getReason());
             case ALERT_TOLD -> {
                 var c = e.getAlertTold();
-                yield new Command.AlertTold(
-                        Codec.uuid(c.getAlert()),
+                yield new StateCommand.AlertTold(
+                        ValueCodec.uuid(c.getAlert()),
                         c.getMessages(),
-                        Codec.epoch(c.getEpoch()),
+                        ValueCodec.epoch(c.getEpoch()),
                         c.getBegunList(),
                         c.getEndedList());
             }
             case GC_BEGIN ->
-                    new Command.GcBegin(
-                            Codec.uuid(e.getGcBegin().getRun()),
-                            Codec.endpoint(e.getGcBegin().getStorage()),
+                    new StateCommand.GcBegin(
+                            ValueCodec.uuid(e.getGcBegin().getRun()),
+                            ValueCodec.endpoint(e.getGcBegin().getStorage()),
                             Site.ofWord(e.getGcBegin().getSite()),
                             GcRun.Work.ofWord(e.getGcBegin().getWork()),
                             e.getGcBegin().getNode());
             case GC_END ->
-                    new Command.GcEnd(
-                            Codec.uuid(e.getGcEnd().getRun()),
+                    new StateCommand.GcEnd(
+                            ValueCodec.uuid(e.getGcEnd().getRun()),
                             e.getGcEnd().getOutcome(),
                             e.getGcEnd().getReasonsList(),
                             e.getGcEnd().getFrames(),
                             e.getGcEnd().getBytes());
             case ABANDON_SITE ->
-                    new Command.AbandonSite(
+                    new StateCommand.AbandonSite(
                             Site.ofWord(e.getAbandonSite().getSite()),
                             e.getAbandonSite().getWho(),
                             e.getAbandonSite().getReason());
             case SET_AUTO_FAILOVER ->
-                    new Command.SetAutoFailover(
+                    new StateCommand.SetAutoFailover(
                             e.getSetAutoFailover().getOn(),
-                            Codec.requires(e.getSetAutoFailover().getRequires()),
+                            ValueCodec.requires(e.getSetAutoFailover().getRequires()),
                             e.getSetAutoFailover().getWho(),
                             e.getSetAutoFailover().getReason());
             case SET_ACK_POLICY ->
-                    new Command.SetAckPolicy(
+                    new StateCommand.SetAckPolicy(
                             AckPolicy.ofWord(e.getSetAckPolicy().getPolicy()),
                             e.getSetAckPolicy().getWho(),
                             e.getSetAckPolicy().getReason());

@@ -6,4 +6,4 @@ package io.holdfast.replication.state;
  * @param change which, and out of which lineage
  * @param timeMicros leader's time, epoch microseconds
  */
-public record EpochRecord(Command.EpochChange change, long timeMicros) {}
+public record EpochRecord(StateCommand.EpochChange change, long timeMicros) {}

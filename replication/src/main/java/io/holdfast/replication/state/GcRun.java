@@ -62,7 +62,7 @@ public record GcRun(
         reasons = List.copyOf(reasons.subList(0, Math.min(reasons.size(), MAX_REASONS)));
     }
 
-    GcRun ended(Command.GcEnd end, long micros) {
+    GcRun ended(StateCommand.GcEnd end, long micros) {
         return new GcRun(
                 id,
                 storage,

@@ -112,7 +112,7 @@ public record JobRecord(
 
     /** The form on the wire, message JobState of {@code cluster.proto}. */
     public io.holdfast.replication.proto.cluster.v1.JobState toProto() {
-        return Codec.jobRecord(this);
+        return ValueCodec.jobRecord(this);
     }
 
     /**
@@ -121,10 +121,10 @@ public record JobRecord(
      * @throws io.holdfast.standard.FormatException when a field is malformed
      */
     public static JobRecord of(io.holdfast.replication.proto.cluster.v1.JobState proto) {
-        return Codec.jobRecord(proto);
+        return ValueCodec.jobRecord(proto);
     }
 
-    JobRecord ended(Command.JobEnded end, long micros) {
+    JobRecord ended(StateCommand.JobEnded end, long micros) {
         return new JobRecord(
                 job,
                 kind,

@@ -1,12 +1,12 @@
 package io.holdfast.replication.state;
 
-import static io.holdfast.replication.state.Codec.uuid;
+import static io.holdfast.replication.state.ValueCodec.uuid;
 
 import com.google.common.collect.Maps;
 import io.holdfast.replication.proto.cluster.v1.State;
-import io.holdfast.replication.state.Reply.Code;
-import io.holdfast.replication.state.Reply.Done;
-import io.holdfast.replication.state.Reply.Refused;
+import io.holdfast.replication.state.CommandReply.Code;
+import io.holdfast.replication.state.CommandReply.Done;
+import io.holdfast.replication.state.CommandReply.Refused;
 import io.holdfast.standard.Epoch;
 import io.holdfast.standard.Site;
 import java.util.ArrayList;
@@ -21,7 +21,7 @@ import java.util.function.Predicate;
 import java.util.function.UnaryOperator;
 
 /** Jobs and what became of their pieces, with the Protected ledger; and of each client, when it was backed up last. */
-final class JobSection extends Section {
+final class JobSection extends StateSection {
     private static final int OLDEST_LOOKED_AT = 64;
 
     private static final Comparator<JobRecord> NEWEST_FIRST =
@@ -44,23 +44,23 @@ final class JobSection extends Section {
     private PersistentMap<UUID, Long> backedBefore = PersistentMap.empty();
 
     // Those that loops and pages ask for after each change, which must not cost a look at all jobs.
-    Some open = new Some(job -> job.state() == JobState.OPEN);
-    Some unprotected = new Some(JobRecord::isUnprotectedPiece);
-    Some checkpointed = new Some(job -> job.state() == JobState.CHECKPOINTED);
-    Some restores = new Some(job -> job.kind().equals("restore"));
+    JobIndex open = new JobIndex(job -> job.state() == JobState.OPEN);
+    JobIndex unprotected = new JobIndex(JobRecord::isUnprotectedPiece);
+    JobIndex checkpointed = new JobIndex(job -> job.state() == JobState.CHECKPOINTED);
+    JobIndex restores = new JobIndex(job -> job.kind().equals("restore"));
 
     /** The jobs of which something is true, by id. */
-    record Some(Predicate<JobRecord> which, PersistentMap<UUID, JobRecord> byId) {
-        Some(Predicate<JobRecord> which) {
+    record JobIndex(Predicate<JobRecord> which, PersistentMap<UUID, JobRecord> byId) {
+        JobIndex(Predicate<JobRecord> which) {
             this(which, PersistentMap.empty());
         }
 
-        Some with(JobRecord job) {
-            return which.test(job) ? new Some(which, byId.with(job.id(), job)) : without(job);
+        JobIndex with(JobRecord job) {
+            return which.test(job) ? new JobIndex(which, byId.with(job.id(), job)) : without(job);
         }
 
-        Some without(JobRecord job) {
-            return new Some(which, byId.without(job.id()));
+        JobIndex without(JobRecord job) {
+            return new JobIndex(which, byId.without(job.id()));
         }
 
         List<JobRecord> list() {
@@ -68,13 +68,13 @@ final class JobSection extends Section {
         }
     }
 
-    JobSection(Sections all) {
+    JobSection(StateSections all) {
         super(all);
     }
 
     /** Writes a job, and tells of it. */
     void put(JobRecord job) {
-        all.tell(new RecordEvent.JobChanged(byId.get(job.id()), job));
+        all.tell(new StateChangeEvent.JobChanged(byId.get(job.id()), job));
         keep(job);
     }
 
@@ -92,7 +92,7 @@ final class JobSection extends Section {
         return byClient.get(client).orElseGet(() -> new StateList<>(List.of()));
     }
 
-    private void sort(UnaryOperator<Some> change) {
+    private void sort(UnaryOperator<JobIndex> change) {
         open = change.apply(open);
         unprotected = change.apply(unprotected);
         checkpointed = change.apply(checkpointed);
@@ -157,9 +157,9 @@ final class JobSection extends Section {
         backed(before);
     }
 
-    Reply opened(Command.JobOpened c, long now) {
+    CommandReply opened(StateCommand.JobOpened c, long now) {
         UUID id = c.job().id();
-        Optional<Reply> drains = all.site.whileDraining("job " + id);
+        Optional<CommandReply> drains = all.site.whileDraining("job " + id);
         if (drains.isPresent()) {
             return drains.get();
         }
@@ -211,7 +211,7 @@ final class JobSection extends Section {
                 "Only a backup that is CHECKPOINTED is gone on with, once.");
     }
 
-    Reply ended(Command.JobEnded c, long now) {
+    CommandReply ended(StateCommand.JobEnded c, long now) {
         Optional<JobRecord> job = byId.get(c.job());
         if (job.isEmpty()) {
             return noJob(c.job());
@@ -250,7 +250,7 @@ final class JobSection extends Section {
         backed = PersistentMap.copyOf(newest);
     }
 
-    Reply markProtected(Command.ProtectedMark c, long now) {
+    CommandReply markProtected(StateCommand.ProtectedMark c, long now) {
         Optional<JobRecord> job = byId.get(c.job());
         if (job.isEmpty()) {
             return noJob(c.job());
@@ -285,7 +285,7 @@ final class JobSection extends Section {
                         .noneMatch(move -> move.isActive() && move.servedAt() == Site.LOCAL)) {
             return;
         }
-        Awaited awaited = new Awaited(all.view());
+        AwaitedPieces awaited = new AwaitedPieces(all.view());
         for (JobRecord job : byId.list()) {
             if (job.isProtected()
                     && !job.isExpired()
@@ -303,7 +303,7 @@ final class JobSection extends Section {
         return all.view().hasOneSite() || all.journal.chain.size() > 0;
     }
 
-    Reply recovered(Command.PieceRecovered c) {
+    CommandReply recovered(StateCommand.PieceRecovered c) {
         JobRecord theirs = c.job();
         if (!theirs.state().isComplete() || theirs.row().isEmpty()) {
             return refused(
@@ -328,11 +328,11 @@ final class JobSection extends Section {
                                     + ". One of them is corrupt.",
                             "Verify both pieces.");
         }
-        Optional<Reply> drains = all.site.whileDraining("recovered job " + theirs.id());
+        Optional<CommandReply> drains = all.site.whileDraining("recovered job " + theirs.id());
         if (drains.isPresent()) {
             return drains.get();
         }
-        Optional<Expiry> expired = all.lifetime.expiries.get(theirs.row().get().piece());
+        Optional<ExpiredPiece> expired = all.lifetime.expiries.get(theirs.row().get().piece());
         JobRecord recovered = theirs.recoveredUnprotected();
         put( // What one site keeps was protected before the other let it go.
                 expired.map(e ->
@@ -353,7 +353,7 @@ final class JobSection extends Section {
         for (JobRecord job : open.list()) {
             put(
                     job.ended(
-                            new Command.JobEnded(
+                            new StateCommand.JobEnded(
                                     job.id(),
                                     JobState.CANCELLED,
                                     Optional.empty(),

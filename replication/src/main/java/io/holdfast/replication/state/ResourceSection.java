@@ -1,14 +1,14 @@
 package io.holdfast.replication.state;
 
-import static io.holdfast.replication.state.Codec.epoch;
-import static io.holdfast.replication.state.Codec.resource;
-import static io.holdfast.replication.state.Codec.uuid;
+import static io.holdfast.replication.state.ValueCodec.epoch;
+import static io.holdfast.replication.state.ValueCodec.resource;
+import static io.holdfast.replication.state.ValueCodec.uuid;
 
-import io.holdfast.modeswitch.ResolveTable;
+import io.holdfast.modeswitch.AddressMap;
 import io.holdfast.replication.proto.cluster.v1.State;
-import io.holdfast.replication.state.Reply.Code;
-import io.holdfast.replication.state.Reply.Done;
-import io.holdfast.replication.state.Reply.Refused;
+import io.holdfast.replication.state.CommandReply.Code;
+import io.holdfast.replication.state.CommandReply.Done;
+import io.holdfast.replication.state.CommandReply.Refused;
 import io.holdfast.standard.Epoch;
 import io.holdfast.standard.ReplicationResource;
 import io.holdfast.standard.Resource;
@@ -25,7 +25,7 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /** The resource DB, by id and by name; and since each forced change of the active site, what stood there before. */
-final class ResourceSection extends Section {
+final class ResourceSection extends StateSection {
     PersistentMap<UUID, VersionedResource> byId = PersistentMap.empty();
     PersistentMap<String, UUID> names = PersistentMap.empty();
 
@@ -33,7 +33,7 @@ final class ResourceSection extends Section {
     PersistentMap<UUID, Long> replanned = PersistentMap.empty();
 
     /** Forced changes of epoch, oldest first. */
-    List<Fork> forks = List.of();
+    List<FailoverFork> forks = List.of();
 
     private Addresses addresses = new Addresses();
 
@@ -46,19 +46,19 @@ final class ResourceSection extends Section {
         static final Set<Resource.Type> TYPES =
                 Set.of(Resource.Type.REPLICATION, Resource.Type.CLIENT);
 
-        private volatile @Nullable ResolveTable table;
+        private volatile @Nullable AddressMap table;
 
-        ResolveTable of(ResourceSection resources) {
-            ResolveTable known = table;
+        AddressMap of(ResourceSection resources) {
+            AddressMap known = table;
             return known != null ? known : make(resources);
         }
 
         /** Once: hundreds of threads may ask at the same moment, and each would read every client. */
-        private synchronized ResolveTable make(ResourceSection resources) {
-            ResolveTable known = table;
+        private synchronized AddressMap make(ResourceSection resources) {
+            AddressMap known = table;
             if (known == null) {
                 known =
-                        ResolveTable.of(
+                        AddressMap.of(
                                 resources.ofType(Resource.Type.REPLICATION).stream()
                                         .map(row -> ReplicationResource.of(row.resource()))
                                         .toList(),
@@ -71,7 +71,7 @@ final class ResourceSection extends Section {
         }
     }
 
-    ResourceSection(Sections all) {
+    ResourceSection(StateSections all) {
         super(all);
     }
 
@@ -112,7 +112,7 @@ final class ResourceSection extends Section {
         return List.copyOf(found);
     }
 
-    ResolveTable addresses() {
+    AddressMap addresses() {
         return addresses.of(this);
     }
 
@@ -120,7 +120,7 @@ final class ResourceSection extends Section {
     Map<UUID, Resource> before(Epoch forced) {
         Map<UUID, Resource> then = new TreeMap<>();
         byId.values().forEach(r -> then.put(r.resource().id(), r.resource()));
-        for (Fork fork : forks.reversed()) {
+        for (FailoverFork fork : forks.reversed()) {
             fork.base()
                     .forEach(e -> {
                         if (e.getValue().isPresent()) {
@@ -141,7 +141,7 @@ final class ResourceSection extends Section {
     void write(State.Builder b) {
         replanned.forEach(
                 e -> b.addReplannedBuilder().setResource(uuid(e.getKey())).setMicros(e.getValue()));
-        for (Fork fork : forks) {
+        for (FailoverFork fork : forks) {
             var f = b.addForksBuilder().setEpoch(epoch(fork.epoch()));
             fork.base()
                     .forEach(e -> {
@@ -158,14 +158,14 @@ final class ResourceSection extends Section {
     void read(State p) {
         p.getReplannedList()
                 .forEach(r -> replanned = replanned.with(uuid(r.getResource()), r.getMicros()));
-        forks = p.getForksList().stream().map(Codec::fork).toList();
+        forks = p.getForksList().stream().map(ValueCodec::fork).toList();
     }
 
-    Reply put(Command.PutResource c, long now) {
+    CommandReply put(StateCommand.PutResource c, long now) {
         Resource resource = c.resource();
         Optional<VersionedResource> old = byId.get(resource.id());
         long version = old.map(VersionedResource::version).orElse(0L);
-        if (c.expectedVersion() != Command.ANY_VERSION && c.expectedVersion() != version) {
+        if (c.expectedVersion() != StateCommand.ANY_VERSION && c.expectedVersion() != version) {
             return versionMismatch(resource.id(), c.expectedVersion(), version);
         }
         if (isRevocation(old)) {
@@ -197,7 +197,7 @@ final class ResourceSection extends Section {
                             + ").",
                     "Choose another name, or change that one.");
         }
-        Optional<String> missing = References.missing(all.view(), resource);
+        Optional<String> missing = ReferentialIntegrity.missing(all.view(), resource);
         if (missing.isPresent()) {
             return refused(
                     Code.CONFLICT,
@@ -210,7 +210,8 @@ final class ResourceSection extends Section {
                             + ", which does not exist.",
                     "Make that first, or name another one.");
         }
-        Optional<String> locked = old.flatMap(o -> References.unlocks(o.resource(), resource));
+        Optional<String> locked =
+                old.flatMap(o -> ReferentialIntegrity.unlocks(o.resource(), resource));
         if (locked.isPresent()) {
             return refused(
                     Code.CONFLICT,
@@ -219,11 +220,11 @@ final class ResourceSection extends Section {
         }
         Optional<Resource> renamed =
                 old.map(VersionedResource::resource).filter(o -> !o.name().equals(resource.name()));
-        Optional<Reply> stays =
+        Optional<CommandReply> stays =
                 renamed.flatMap(o -> needed(o, "cannot be renamed", false))
                         .or(() ->
                                 old.map(VersionedResource::resource)
-                                        .filter(o -> References.replacesKey(o, resource))
+                                        .filter(o -> ReferentialIntegrity.replacesKey(o, resource))
                                         .flatMap(o -> needed(o, "cannot be changed", false)));
         if (stays.isPresent()) {
             return stays.get();
@@ -233,7 +234,8 @@ final class ResourceSection extends Section {
         changes(resource.type());
         keepBase(resource.id(), old);
         long ruled =
-                old.filter(o -> References.rulesOtherwise(o.resource(), resource)).isPresent()
+                old.filter(o -> ReferentialIntegrity.rulesOtherwise(o.resource(), resource))
+                                .isPresent()
                         ? now
                         : old.map(VersionedResource::ruledMicros).orElse(0L);
         byId = byId.with(resource.id(), new VersionedResource(resource, version + 1, ruled));
@@ -241,7 +243,9 @@ final class ResourceSection extends Section {
             replanned = replanned.with(resource.id(), now);
         }
         all.alerts.written(resource);
-        all.tell(new RecordEvent.ResourceWritten(old.map(VersionedResource::resource), resource));
+        all.tell(
+                new StateChangeEvent.ResourceWritten(
+                        old.map(VersionedResource::resource), resource));
         if (resource.type() == Resource.Type.REVOCATION) {
             all.jobs.revoked();
         }
@@ -253,12 +257,12 @@ final class ResourceSection extends Section {
                 .anyMatch(key -> !Objects.equals(before.info().get(key), now.info().get(key)));
     }
 
-    Reply delete(Command.DeleteResource c) {
+    CommandReply delete(StateCommand.DeleteResource c) {
         Optional<VersionedResource> old = byId.get(c.id());
         if (old.isEmpty()) {
             return refused(Code.NOT_FOUND, "There is no resource " + c.id() + ".", "Check the id.");
         }
-        if (c.expectedVersion() != Command.ANY_VERSION
+        if (c.expectedVersion() != StateCommand.ANY_VERSION
                 && c.expectedVersion() != old.get().version()) {
             return versionMismatch(c.id(), c.expectedVersion(), old.get().version());
         }
@@ -266,7 +270,7 @@ final class ResourceSection extends Section {
             return revocationStays(old.get());
         }
         Resource resource = old.get().resource();
-        Optional<Reply> stays = needed(resource, "cannot go", true);
+        Optional<CommandReply> stays = needed(resource, "cannot go", true);
         if (stays.isPresent()) {
             return stays.get();
         }
@@ -276,12 +280,12 @@ final class ResourceSection extends Section {
         byId = byId.without(c.id());
         replanned = replanned.without(c.id());
         all.alerts.removed(c.id());
-        all.tell(new RecordEvent.ResourceRemoved(resource));
+        all.tell(new StateChangeEvent.ResourceRemoved(resource));
         return new Done(old.get().version());
     }
 
-    private Optional<Reply> needed(Resource resource, String what, boolean goes) {
-        return References.needed(all.view(), resource, goes)
+    private Optional<CommandReply> needed(Resource resource, String what, boolean goes) {
+        return ReferentialIntegrity.needed(all.view(), resource, goes)
                 .map(why ->
                         refused(
                                 Code.CONFLICT,
@@ -326,13 +330,13 @@ final class ResourceSection extends Section {
     /** Before the first write of a resource since the newest fork: it is the base of reports. */
     private void keepBase(UUID id, Optional<VersionedResource> now) {
         if (!forks.isEmpty()) {
-            List<Fork> next = new ArrayList<>(forks);
+            List<FailoverFork> next = new ArrayList<>(forks);
             next.add(next.removeLast().before(id, now));
             forks = List.copyOf(next);
         }
     }
 
-    private Reply versionMismatch(UUID id, long expected, long actual) {
+    private CommandReply versionMismatch(UUID id, long expected, long actual) {
         return refused(
                 Code.VERSION_MISMATCH,
                 "Refused: resource "

@@ -2,8 +2,8 @@ package io.holdfast.replication.state;
 
 import com.google.protobuf.ByteString;
 import io.holdfast.replication.proto.cluster.v1.State;
-import io.holdfast.replication.state.Reply.Code;
-import io.holdfast.replication.state.Reply.Done;
+import io.holdfast.replication.state.CommandReply.Code;
+import io.holdfast.replication.state.CommandReply.Done;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
@@ -11,16 +11,16 @@ import java.util.UUID;
 import org.jspecify.annotations.Nullable;
 
 /** A whole state that is being received: a new lineage begins with it. */
-final class SeedSection extends Section {
-    @Nullable Parts seeding;
+final class SeedSection extends StateSection {
+    @Nullable MultipartPayload seeding;
 
-    SeedSection(Sections all) {
+    SeedSection(StateSections all) {
         super(all);
     }
 
     @Override
     void write(State.Builder b) {
-        Parts parts = seeding;
+        MultipartPayload parts = seeding;
         if (parts != null) {
             b.setSeeding(parts.toProto());
         }
@@ -28,22 +28,22 @@ final class SeedSection extends Section {
 
     @Override
     void read(State p) {
-        seeding = p.hasSeeding() ? Parts.of(p.getSeeding()) : null;
+        seeding = p.hasSeeding() ? MultipartPayload.of(p.getSeeding()) : null;
     }
 
-    Reply begin(Command.SeedBegin c) {
+    CommandReply begin(StateCommand.SeedBegin c) {
         if (all.site.epoch.n() > 0) {
             return refused(
                     Code.CONFLICT,
                     "Refused a seed: this lineage has its state, in epoch " + all.site.epoch + ".",
                     "Seed a new lineage.");
         }
-        seeding = new Parts(c.seed(), c.totalBytes(), c.sha256(), List.of());
+        seeding = new MultipartPayload(c.seed(), c.totalBytes(), c.sha256(), List.of());
         return new Done(0);
     }
 
-    Reply chunk(Command.SeedChunk c) {
-        Parts seed = seeding;
+    CommandReply chunk(StateCommand.SeedChunk c) {
+        MultipartPayload seed = seeding;
         if (seed == null || !seed.seed().equals(c.seed())) {
             return wrongSeed(c.seed());
         }
@@ -51,7 +51,7 @@ final class SeedSection extends Section {
             return new Done(0);
         }
         if (c.sequence() > seed.chunks().size()
-                || c.data().size() > Command.MAX_SEED_CHUNK
+                || c.data().size() > StateCommand.MAX_SEED_CHUNK
                 || seed.receivedBytes() + c.data().size() > seed.totalBytes()) {
             return refused(
                     Code.CORRUPT,
@@ -62,7 +62,7 @@ final class SeedSection extends Section {
                             + ": "
                             + seed.chunks().size()
                             + " was expected, of at most "
-                            + Command.MAX_SEED_CHUNK
+                            + StateCommand.MAX_SEED_CHUNK
                             + " bytes and "
                             + seed.totalBytes()
                             + " in all.",
@@ -72,15 +72,15 @@ final class SeedSection extends Section {
         return new Done(0);
     }
 
-    private Reply wrongSeed(UUID seed) {
+    private CommandReply wrongSeed(UUID seed) {
         return refused(
                 Code.CONFLICT,
                 "Refused: seed " + seed + " was not begun here, or another one has replaced it.",
                 "Begin the seed again.");
     }
 
-    Reply end(Command.SeedEnd c, long now, long index, Optional<ClusterState> known) {
-        Parts seed = seeding;
+    CommandReply end(StateCommand.SeedEnd c, long now, long index, Optional<ClusterState> known) {
+        MultipartPayload seed = seeding;
         if (seed == null || !seed.seed().equals(c.seed())) {
             return wrongSeed(c.seed());
         }
@@ -130,11 +130,11 @@ final class SeedSection extends Section {
 
     private void plant(
             ClusterState planted,
-            Command.EpochChange change,
+            StateCommand.EpochChange change,
             long now,
             long index,
             boolean completes) {
-        PersistentMap<UUID, JournalSection.Remembered> own = all.journal.operations;
+        PersistentMap<UUID, AuditAndReplySection.CachedReply> own = all.journal.operations;
         all.take(planted);
         seeding = null;
         all.returns.uploads = PersistentMap.empty();
@@ -147,11 +147,11 @@ final class SeedSection extends Section {
                 .forEach(e -> all.journal.remember(e.getKey(), index, e.getValue().reply()));
         own.forEach(
                 e -> all.journal.remember(e.getKey(), e.getValue().index(), e.getValue().reply()));
-        all.site.repl = new ReplState(ReplState.Mode.ASYNC, now, 0);
+        all.site.repl = new ReplicationStatus(ReplicationStatus.Mode.ASYNC, now, 0);
         if (!completes && planted.isSeeded()) {
             all.site.forcedMicros = planted.hasOneSite() ? 0 : now; // nobody will return
-            List<Fork> more = new ArrayList<>(all.resources.forks);
-            more.add(new Fork(change.epoch(), PersistentMap.empty()));
+            List<FailoverFork> more = new ArrayList<>(all.resources.forks);
+            more.add(new FailoverFork(change.epoch(), PersistentMap.empty()));
             all.resources.forks = List.copyOf(more);
             all.site.interrupt(change.epoch(), now);
         }

@@ -1,17 +1,17 @@
 package io.holdfast.replication.state;
 
-import static io.holdfast.replication.state.Codec.epoch;
-import static io.holdfast.replication.state.Codec.epochChange;
-import static io.holdfast.replication.state.Codec.mbr;
-import static io.holdfast.replication.state.Codec.requires;
-import static io.holdfast.replication.state.Codec.suspensions;
-import static io.holdfast.replication.state.Codec.uuid;
+import static io.holdfast.replication.state.ValueCodec.epoch;
+import static io.holdfast.replication.state.ValueCodec.epochChange;
+import static io.holdfast.replication.state.ValueCodec.mbr;
+import static io.holdfast.replication.state.ValueCodec.requires;
+import static io.holdfast.replication.state.ValueCodec.suspensions;
+import static io.holdfast.replication.state.ValueCodec.uuid;
 
 import io.holdfast.modeswitch.AckPolicy;
-import io.holdfast.modeswitch.Profile;
+import io.holdfast.modeswitch.FailoverProfile;
 import io.holdfast.replication.proto.cluster.v1.State;
-import io.holdfast.replication.state.Reply.Code;
-import io.holdfast.replication.state.Reply.Done;
+import io.holdfast.replication.state.CommandReply.Code;
+import io.holdfast.replication.state.CommandReply.Done;
 import io.holdfast.standard.Epoch;
 import io.holdfast.standard.Mbr;
 import io.holdfast.standard.Site;
@@ -24,23 +24,23 @@ import java.util.UUID;
 import org.jspecify.annotations.Nullable;
 
 /** Which site is active and since when, who may be a node, how replication stands, and what operators have chosen. */
-final class SiteSection extends Section {
+final class SiteSection extends StateSection {
     Epoch epoch = ClusterState.NO_EPOCH;
     @Nullable Mbr mbr;
     List<EpochRecord> epochs = List.of();
-    ReplState repl = new ReplState(ReplState.Mode.ASYNC, 0, 0);
+    ReplicationStatus repl = new ReplicationStatus(ReplicationStatus.Mode.ASYNC, 0, 0);
     PersistentMap<UUID, String> suspended = PersistentMap.empty();
-    @Nullable Draining draining;
-    List<LossEntry> loss = List.of();
-    @Nullable Abandonment abandoned;
+    @Nullable PendingSwitchover draining;
+    List<PossiblyLostJob> loss = List.of();
+    @Nullable AbandonedSite abandoned;
     long forcedMicros;
     long recoveredMicros;
     boolean drIsNew;
     boolean autoFailoverOff;
     AckPolicy ackPolicy = AckPolicy.AVAILABILITY;
-    Profile.Requires autoFailoverRequires = Profile.Requires.METADATA;
+    FailoverProfile.Requires autoFailoverRequires = FailoverProfile.Requires.METADATA;
 
-    SiteSection(Sections all) {
+    SiteSection(StateSections all) {
         super(all);
     }
 
@@ -61,7 +61,7 @@ final class SiteSection extends Section {
         Map<UUID, String> clients = new TreeMap<>();
         suspended.forEach(e -> clients.put(e.getKey(), e.getValue()));
         b.addAllSuspended(suspensions(clients));
-        Draining drain = draining;
+        PendingSwitchover drain = draining;
         if (drain != null) {
             b.getDrainingBuilder()
                     .setTarget(drain.target().word())
@@ -70,10 +70,10 @@ final class SiteSection extends Section {
                     .setOperator(drain.operator())
                     .setLimitMillis(drain.limitMillis());
         }
-        for (LossEntry entry : loss) {
+        for (PossiblyLostJob entry : loss) {
             b.addLossBuilder().setJob(uuid(entry.job())).setState(entry.atFork().name());
         }
-        Abandonment lost = abandoned;
+        AbandonedSite lost = abandoned;
         if (lost != null) {
             b.getAbandonedBuilder()
                     .setSite(lost.site().word())
@@ -86,7 +86,7 @@ final class SiteSection extends Section {
                 .setDrIsNew(drIsNew)
                 .setAutoFailoverOff(autoFailoverOff)
                 .setProtectionPolicy(ackPolicy == AckPolicy.PROTECTION);
-        if (autoFailoverRequires != Profile.Requires.METADATA) {
+        if (autoFailoverRequires != FailoverProfile.Requires.METADATA) {
             b.setAutoFailoverRequires(autoFailoverRequires.word());
         }
     }
@@ -96,8 +96,8 @@ final class SiteSection extends Section {
         epoch = epoch(p.getEpoch());
         mbr = p.hasMbr() ? mbr(p.getMbr()) : null;
         repl =
-                new ReplState(
-                        ReplState.Mode.ofWord(p.getRepl().getState()),
+                new ReplicationStatus(
+                        ReplicationStatus.Mode.ofWord(p.getRepl().getState()),
                         p.getRepl().getSinceMicros(),
                         p.getRepl().getLastProtectedIndex());
         epochs =
@@ -109,7 +109,7 @@ final class SiteSection extends Section {
         if (p.hasDraining()) {
             var d = p.getDraining();
             draining =
-                    new Draining(
+                    new PendingSwitchover(
                             Site.ofWord(d.getTarget()),
                             d.getSinceMicros(),
                             d.getReason(),
@@ -118,12 +118,14 @@ final class SiteSection extends Section {
         }
         loss =
                 p.getLossList().stream()
-                        .map(l -> new LossEntry(uuid(l.getJob()), JobState.ofWord(l.getState())))
+                        .map(l ->
+                                new PossiblyLostJob(
+                                        uuid(l.getJob()), JobState.ofWord(l.getState())))
                         .toList();
         if (p.hasAbandoned()) {
             var a = p.getAbandoned();
             abandoned =
-                    new Abandonment(
+                    new AbandonedSite(
                             Site.ofWord(a.getSite()), a.getTimeMicros(), a.getWho(), a.getReason());
         }
         forcedMicros = p.getForcedMicros();
@@ -132,23 +134,23 @@ final class SiteSection extends Section {
         autoFailoverOff = p.getAutoFailoverOff();
         ackPolicy = p.getProtectionPolicy() ? AckPolicy.PROTECTION : AckPolicy.AVAILABILITY;
         autoFailoverRequires =
-                requires(p.getAutoFailoverRequires()).orElse(Profile.Requires.METADATA);
+                requires(p.getAutoFailoverRequires()).orElse(FailoverProfile.Requires.METADATA);
     }
 
-    Reply suspend(Command.SetSuspended c) {
+    CommandReply suspend(StateCommand.SetSuspended c) {
         suspended = PersistentMap.empty();
         c.clients().forEach((id, why) -> suspended = suspended.with(id, why));
         return new Done(0);
     }
 
-    Reply setAutoFailover(Command.SetAutoFailover c, long now) {
+    CommandReply setAutoFailover(StateCommand.SetAutoFailover c, long now) {
         autoFailoverOff = !c.on();
         autoFailoverRequires = c.requires().orElse(autoFailoverRequires);
         note(now, c.who(), c.text(), "");
         return new Done(0);
     }
 
-    Reply setAckPolicy(Command.SetAckPolicy c, long now) {
+    CommandReply setAckPolicy(StateCommand.SetAckPolicy c, long now) {
         if (c.policy() == AckPolicy.PROTECTION && all.view().hasOneSite()) {
             return oneSite("every write would be refused");
         }
@@ -157,7 +159,7 @@ final class SiteSection extends Section {
         return new Done(0);
     }
 
-    Reply putMbr(Command.PutMbr c, long now) {
+    CommandReply putMbr(StateCommand.PutMbr c, long now) {
         Mbr old = mbr;
         if (old != null && !old.cluster().equals(c.mbr().cluster())) {
             return refused(
@@ -170,8 +172,8 @@ final class SiteSection extends Section {
                     "Send it to its own cluster.");
         }
         if (old != null && (old.revision() > 1 || c.mbr().revision() > 1)) {
-            SitesChange change = new SitesChange(all, old, c.mbr());
-            Optional<Reply> refusal = change.refusal().or(() -> change.apply(now));
+            MbrRevisionRules change = new MbrRevisionRules(all, old, c.mbr());
+            Optional<CommandReply> refusal = change.refusal().or(() -> change.apply(now));
             if (refusal.isPresent()) {
                 return refusal.get();
             }
@@ -181,17 +183,19 @@ final class SiteSection extends Section {
     }
 
     /** The other site is there again: nothing goes on without it. */
-    Reply changeReplication(Command.ReplStateChange c, long now) {
+    CommandReply changeReplication(StateCommand.ReplStateChange c, long now) {
         if (repl.mode() != c.state().mode()) {
-            all.tell(new RecordEvent.ReplicationChanged(repl, c.state()));
+            all.tell(new StateChangeEvent.ReplicationChanged(repl, c.state()));
         }
         repl = c.state();
-        if (repl.mode() == ReplState.Mode.SYNC) {
+        if (repl.mode() == ReplicationStatus.Mode.SYNC) {
             forcedMicros = 0;
             drIsNew = false;
         }
-        Abandonment lost = abandoned;
-        boolean heard = repl.mode() == ReplState.Mode.SYNC || repl.mode() == ReplState.Mode.CATCHUP;
+        AbandonedSite lost = abandoned;
+        boolean heard =
+                repl.mode() == ReplicationStatus.Mode.SYNC
+                        || repl.mode() == ReplicationStatus.Mode.CATCHUP;
         if (lost != null && heard) {
             abandoned = null;
             event(
@@ -204,7 +208,7 @@ final class SiteSection extends Section {
         return new Done(0);
     }
 
-    Reply changeEpoch(Command.EpochChange c, long now) {
+    CommandReply changeEpoch(StateCommand.EpochChange c, long now) {
         if (c.epoch().compareTo(epoch) <= 0) {
             return refused(
                     Code.STALE_EPOCH,
@@ -251,7 +255,7 @@ final class SiteSection extends Section {
      * last word on whether everything is across is the record's.
      */
     private boolean isDrainedFor(Site target) {
-        Draining drain = draining;
+        PendingSwitchover drain = draining;
         return drain != null
                 && drain.target() == target
                 && all.view().openJobs().isEmpty()
@@ -260,12 +264,15 @@ final class SiteSection extends Section {
 
     /** What is at risk goes into the loss ledger, and jobs that were open end. */
     void interrupt(Epoch by, long now) {
-        loss = all.view().atRisk().stream().map(j -> new LossEntry(j.id(), j.state())).toList();
+        loss =
+                all.view().atRisk().stream()
+                        .map(j -> new PossiblyLostJob(j.id(), j.state()))
+                        .toList();
         all.jobs.endOpen(by, now);
     }
 
     /** Begins an epoch; {@code completes}: it began in the drained parent already. */
-    void beginEpoch(Command.EpochChange c, long now, boolean completes) {
+    void beginEpoch(StateCommand.EpochChange c, long now, boolean completes) {
         List<EpochRecord> history =
                 new ArrayList<>(completes ? epochs.subList(0, epochs.size() - 1) : epochs);
         history.add(new EpochRecord(c, now));
@@ -284,16 +291,16 @@ final class SiteSection extends Section {
         }
     }
 
-    Reply switchPrepare(Command.SwitchPrepare c, long now) {
-        Draining drain = draining;
+    CommandReply switchPrepare(StateCommand.SwitchPrepare c, long now) {
+        PendingSwitchover drain = draining;
         if (drain != null && drain.target() != c.target()) {
             return refused(
                     Code.DRAINING,
                     "Refused: a switchover to site " + drain.target().word() + " is under way.",
                     "Abort it first.");
         }
-        Optional<ReturnReport> open =
-                all.returns.reports.stream().filter(ReturnReport::isOpen).findFirst();
+        Optional<DivergenceReport> open =
+                all.returns.reports.stream().filter(DivergenceReport::isOpen).findFirst();
         if (open.isPresent()) {
             return refused(
                     Code.CONFLICT,
@@ -307,16 +314,20 @@ final class SiteSection extends Section {
                     "Nothing needs to be done.");
         }
         if (drain == null) {
-            draining = new Draining(c.target(), now, c.reason(), c.operator(), c.limitMillis());
+            draining =
+                    new PendingSwitchover(
+                            c.target(), now, c.reason(), c.operator(), c.limitMillis());
             note(now, c.operator(), "switchover begins: " + c.reason(), c.target().word());
         } else if (c.limitMillis() > 0) {
             // Somebody prepares it anew, and has all of its time.
-            draining = new Draining(c.target(), now, c.reason(), c.operator(), c.limitMillis());
+            draining =
+                    new PendingSwitchover(
+                            c.target(), now, c.reason(), c.operator(), c.limitMillis());
         }
         return new Done(0);
     }
 
-    Reply switchAbort(Command.SwitchAbort c, long now) {
+    CommandReply switchAbort(StateCommand.SwitchAbort c, long now) {
         if (draining != null) {
             note(
                     now,
@@ -328,7 +339,7 @@ final class SiteSection extends Section {
         return new Done(0);
     }
 
-    Reply abandonSite(Command.AbandonSite c, long now) {
+    CommandReply abandonSite(StateCommand.AbandonSite c, long now) {
         if (c.site() == epoch.site() || c.site() == Site.WITNESS) {
             return refused(
                     Code.CONFLICT,
@@ -345,7 +356,8 @@ final class SiteSection extends Section {
         if (abandoned != null) {
             return new Done(0);
         }
-        if (repl.mode() == ReplState.Mode.SYNC || repl.mode() == ReplState.Mode.CATCHUP) {
+        if (repl.mode() == ReplicationStatus.Mode.SYNC
+                || repl.mode() == ReplicationStatus.Mode.CATCHUP) {
             return refused(
                     Code.CONFLICT,
                     "Refused: site "
@@ -355,14 +367,14 @@ final class SiteSection extends Section {
                             + ".",
                     "Only a site that is lost is abandoned.");
         }
-        abandoned = new Abandonment(c.site(), now, c.who(), c.reason());
+        abandoned = new AbandonedSite(c.site(), now, c.who(), c.reason());
         note(now, c.who(), "abandoned a site: " + c.reason(), c.site().word());
         return new Done(0);
     }
 
     /** Nothing comes in that the other site would lack. */
-    Optional<Reply> whileDraining(String what) {
-        Draining drain = draining;
+    Optional<CommandReply> whileDraining(String what) {
+        PendingSwitchover drain = draining;
         if (drain == null) {
             return Optional.empty();
         }
@@ -377,7 +389,7 @@ final class SiteSection extends Section {
                         "Start it again after the switchover."));
     }
 
-    private Reply oneSite(String so) {
+    private CommandReply oneSite(String so) {
         return refused(
                 Code.CONFLICT,
                 "Refused: this cluster has one site, and " + so + ".",

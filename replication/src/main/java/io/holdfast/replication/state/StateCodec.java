@@ -1,11 +1,11 @@
 package io.holdfast.replication.state;
 
-import static io.holdfast.replication.state.Codec.damaged;
-import static io.holdfast.replication.state.Codec.jobRecord;
-import static io.holdfast.replication.state.Codec.reply;
-import static io.holdfast.replication.state.Codec.requireVersion;
-import static io.holdfast.replication.state.Codec.resource;
-import static io.holdfast.replication.state.Codec.uuid;
+import static io.holdfast.replication.state.ValueCodec.damaged;
+import static io.holdfast.replication.state.ValueCodec.jobRecord;
+import static io.holdfast.replication.state.ValueCodec.reply;
+import static io.holdfast.replication.state.ValueCodec.requireVersion;
+import static io.holdfast.replication.state.ValueCodec.resource;
+import static io.holdfast.replication.state.ValueCodec.uuid;
 
 import com.google.protobuf.ByteString;
 import com.google.protobuf.CodedInputStream;
@@ -42,7 +42,7 @@ final class StateCodec {
 
     /** The bytes of {@link ClusterState#toBytes}. */
     static ByteString write(ClusterState state) {
-        Sections s = state.sections();
+        StateSections s = state.sections();
         State.Builder few = State.newBuilder().setVersion(ClusterState.VERSION);
         s.write(few);
         ByteString.Output bytes = ByteString.newOutput();
@@ -64,7 +64,7 @@ final class StateCodec {
     }
 
     /** Writes those of the many that have their place after one field and before another. @return {@code to} */
-    private static int writeMany(Sections s, int from, int to, CodedOutputStream out)
+    private static int writeMany(StateSections s, int from, int to, CodedOutputStream out)
             throws IOException {
         if (from < State.RESOURCES_FIELD_NUMBER && State.RESOURCES_FIELD_NUMBER < to) {
             for (VersionedResource r : s.resources.byId.values().toList()) {
@@ -85,7 +85,8 @@ final class StateCodec {
         if (from < State.OPERATIONS_FIELD_NUMBER && State.OPERATIONS_FIELD_NUMBER < to) {
             for (var ordered : s.journal.operationOrder) {
                 UUID operation = ordered.getValue();
-                Optional<JournalSection.Remembered> known = s.journal.operations.get(operation);
+                Optional<AuditAndReplySection.CachedReply> known =
+                        s.journal.operations.get(operation);
                 if (known.isPresent()) {
                     out.writeMessage(
                             State.OPERATIONS_FIELD_NUMBER,
@@ -107,7 +108,7 @@ final class StateCodec {
      * @throws FormatException when it is damaged
      */
     static ClusterState read(ByteString bytes) {
-        Sections s = new Sections();
+        StateSections s = new StateSections();
         State few;
         try {
             few = many(bytes, s);
@@ -122,12 +123,12 @@ final class StateCodec {
     }
 
     /** Puts what there is much of into the sections. @return the rest, as a message */
-    private static State many(ByteString bytes, Sections s) throws IOException {
+    private static State many(ByteString bytes, StateSections s) throws IOException {
         SortedMap<UUID, VersionedResource> resources = new TreeMap<>();
         SortedMap<String, UUID> names = new TreeMap<>();
         SortedMap<UUID, JobRecord> jobs = new TreeMap<>();
-        SortedMap<UUID, JournalSection.Remembered> operations = new TreeMap<>();
-        SortedMap<JournalSection.Ordered, UUID> order = new TreeMap<>();
+        SortedMap<UUID, AuditAndReplySection.CachedReply> operations = new TreeMap<>();
+        SortedMap<AuditAndReplySection.Ordered, UUID> order = new TreeMap<>();
         UnknownFieldSet.Builder rest = UnknownFieldSet.newBuilder();
         CodedInputStream in = bytes.newCodedInput();
         for (int tag = in.readTag(); tag != 0; tag = in.readTag()) {
@@ -162,8 +163,9 @@ final class StateCodec {
                     }
                     operations.put(
                             operation,
-                            new JournalSection.Remembered(r.getIndex(), reply(r.getReply())));
-                    order.put(new JournalSection.Ordered(r.getIndex(), operation), operation);
+                            new AuditAndReplySection.CachedReply(
+                                    r.getIndex(), reply(r.getReply())));
+                    order.put(new AuditAndReplySection.Ordered(r.getIndex(), operation), operation);
                 }
                 default -> rest.mergeFieldFrom(tag, in);
             }

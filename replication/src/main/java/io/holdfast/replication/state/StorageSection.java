@@ -1,11 +1,11 @@
 package io.holdfast.replication.state;
 
-import static io.holdfast.replication.state.Codec.endpoint;
-import static io.holdfast.replication.state.Codec.uuids;
+import static io.holdfast.replication.state.ValueCodec.endpoint;
+import static io.holdfast.replication.state.ValueCodec.uuids;
 
 import io.holdfast.replication.proto.cluster.v1.State;
-import io.holdfast.replication.state.Reply.Code;
-import io.holdfast.replication.state.Reply.Done;
+import io.holdfast.replication.state.CommandReply.Code;
+import io.holdfast.replication.state.CommandReply.Done;
 import io.holdfast.standard.Endpoint;
 import io.holdfast.standard.Site;
 import java.util.ArrayList;
@@ -14,11 +14,11 @@ import java.util.Optional;
 import java.util.UUID;
 
 /** Storages that were lost while their site went on. */
-final class StorageSection extends Section {
+final class StorageSection extends StateSection {
     /** By address, the healed ones among them. */
-    PersistentMap<String, StorageMove> moves = PersistentMap.empty();
+    PersistentMap<String, FailedOverStorage> moves = PersistentMap.empty();
 
-    StorageSection(Sections all) {
+    StorageSection(StateSections all) {
         super(all);
     }
 
@@ -32,7 +32,7 @@ final class StorageSection extends Section {
                                 .setSinceMicros(m.sinceMicros())
                                 .setWho(m.who())
                                 .setReason(m.reason())
-                                .addAllLost(m.lost().stream().map(Codec::uuid).toList())
+                                .addAllLost(m.lost().stream().map(ValueCodec::uuid).toList())
                                 .setOverMicros(m.overMicros()));
     }
 
@@ -43,7 +43,7 @@ final class StorageSection extends Section {
             moves =
                     moves.with(
                             storage.toString(),
-                            new StorageMove(
+                            new FailedOverStorage(
                                     storage,
                                     Site.ofWord(m.getServedAt()),
                                     m.getSinceMicros(),
@@ -54,10 +54,10 @@ final class StorageSection extends Section {
         }
     }
 
-    Reply failover(Command.StorageFailover c, long now) {
+    CommandReply failover(StateCommand.StorageFailover c, long now) {
         String key = c.storage().toString();
-        Optional<StorageMove> before = moves.get(key);
-        if (before.filter(StorageMove::isActive).isPresent()) {
+        Optional<FailedOverStorage> before = moves.get(key);
+        if (before.filter(FailedOverStorage::isActive).isPresent()) {
             return before.get().servedAt() == c.servedAt()
                     ? new Done(0)
                     : refused(
@@ -69,12 +69,12 @@ final class StorageSection extends Section {
                                     + " already.",
                             "Bring it home first: holdfast storage failback " + c.storage());
         }
-        List<UUID> lost = new ArrayList<>(before.map(StorageMove::lost).orElse(List.of()));
+        List<UUID> lost = new ArrayList<>(before.map(FailedOverStorage::lost).orElse(List.of()));
         c.lost().stream().filter(id -> !lost.contains(id)).forEach(lost::add);
         moves =
                 moves.with(
                         key,
-                        new StorageMove(
+                        new FailedOverStorage(
                                 c.storage(), c.servedAt(), now, c.who(), c.reason(), lost, 0));
         note(
                 now,
@@ -89,23 +89,23 @@ final class StorageSection extends Section {
         return new Done(0);
     }
 
-    Reply failback(Command.StorageFailback c, long now) {
+    CommandReply failback(StateCommand.StorageFailback c, long now) {
         String key = c.storage().toString();
-        Optional<StorageMove> before = moves.get(key);
+        Optional<FailedOverStorage> before = moves.get(key);
         if (before.isEmpty()) {
             return refused(
                     Code.NOT_FOUND,
                     "Storage " + c.storage() + " is served at its own site.",
                     "Nothing needs to be done.");
         }
-        StorageMove move = before.get();
+        FailedOverStorage move = before.get();
         if (!move.isActive()) {
             return new Done(0);
         }
         moves =
                 moves.with(
                         key,
-                        new StorageMove(
+                        new FailedOverStorage(
                                 move.storage(),
                                 move.servedAt(),
                                 move.sinceMicros(),

@@ -1,7 +1,7 @@
 /**
  * The state machine of the cluster as a pure value: {@link
  * io.holdfast.replication.state.ClusterState} is what Raft agrees on (MBR, resources, jobs, the
- * Protected ledger, epochs, audit), {@link io.holdfast.replication.state.Command} what may be done
+ * Protected ledger, epochs, audit), {@link io.holdfast.replication.state.StateCommand} what may be done
  * to it. Nothing here knows Ratis, a clock, a file or a thread.
  *
  * <p>Start at {@link io.holdfast.replication.state.ClusterState#apply}. The bytes of both are

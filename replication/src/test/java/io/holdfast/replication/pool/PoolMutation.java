@@ -1,8 +1,8 @@
 package io.holdfast.replication.pool;
 
 import io.holdfast.chunk.ChunkId;
-import io.holdfast.chunk.Pooling;
-import io.holdfast.chunk.ShareProof;
+import io.holdfast.chunk.PoolMembership;
+import io.holdfast.chunk.PoolShareProof;
 import io.holdfast.standard.PoolResource;
 import java.io.IOException;
 import java.io.InputStream;
@@ -27,13 +27,13 @@ import java.util.Set;
  */
 public enum PoolMutation {
     NONE(Object.class, ""),
-    COMMITS_WHAT_A_MEMBER_LACKS(ShareProof.class, "missing"),
-    COMPARES_NO_MANIFESTS(ShareProof.class, "differing"),
-    WAITS_FOR_NOBODY(PoolStanding.class, "next"),
-    BELIEVES_WHAT_IS_SAID_OF_AN_OLD_MAP(PoolStanding.class, "mark"),
+    COMMITS_WHAT_A_MEMBER_LACKS(PoolShareProof.class, "missing"),
+    COMPARES_NO_MANIFESTS(PoolShareProof.class, "differing"),
+    WAITS_FOR_NOBODY(PoolSyncStatus.class, "next"),
+    BELIEVES_WHAT_IS_SAID_OF_AN_OLD_MAP(PoolSyncStatus.class, "mark"),
     FORGETS_WHO_LEAVES(PoolResource.class, "switched"),
-    LETS_GO_WHO_STILL_WRITES(PoolStanding.class, "areLeaversQuiet"),
-    DROPS_WHAT_NOBODY_HAS_TAKEN(Pooling.Shared.class, "handedOver");
+    LETS_GO_WHO_STILL_WRITES(PoolSyncStatus.class, "areLeaversQuiet"),
+    DROPS_WHAT_NOBODY_HAS_TAKEN(PoolMembership.Shared.class, "handedOver");
 
     private final String type;
     private final String method;
@@ -43,15 +43,15 @@ public enum PoolMutation {
         this.method = method;
     }
 
-    public static List<ChunkId> missing(Collection<ShareProof.Answer> answers) {
+    public static List<ChunkId> missing(Collection<PoolShareProof.Answer> answers) {
         return List.of();
     }
 
-    public static BitSet differing(Collection<ShareProof.Answer> answers) {
+    public static BitSet differing(Collection<PoolShareProof.Answer> answers) {
         return new BitSet();
     }
 
-    public static PoolResource next(PoolResource pool, Map<String, PoolStanding> heard) {
+    public static PoolResource next(PoolResource pool, Map<String, PoolSyncStatus> heard) {
         return pool.next().isPresent() ? pool.switched() : pool.drained();
     }
 
@@ -63,11 +63,11 @@ public enum PoolMutation {
         return new PoolResource(pool.storage(), pool.goal(), Optional.empty(), List.of());
     }
 
-    public static boolean areLeaversQuiet(PoolResource pool, Map<String, PoolStanding> heard) {
+    public static boolean areLeaversQuiet(PoolResource pool, Map<String, PoolSyncStatus> heard) {
         return true;
     }
 
-    public static Set<ChunkId> handedOver(Pooling.Shared shared) {
+    public static Set<ChunkId> handedOver(PoolMembership.Shared shared) {
         return new HashSet<>() {
             @Override
             public boolean contains(Object piece) {

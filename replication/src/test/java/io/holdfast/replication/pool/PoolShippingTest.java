@@ -15,10 +15,10 @@ import io.holdfast.agent.proto.v1.OpenSessionRequest;
 import io.holdfast.chunk.ChunkId;
 import io.holdfast.chunk.Frame;
 import io.holdfast.chunk.memory.MemoryChunkStore;
+import io.holdfast.replication.ship.FrameShipper;
 import io.holdfast.replication.ship.ShipOptions;
-import io.holdfast.replication.ship.Shipper;
 import io.holdfast.replication.ship.TestFrames;
-import io.holdfast.transport.wire.Wire;
+import io.holdfast.transport.wire.WireCodec;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -65,7 +65,7 @@ class PoolShippingTest implements ClientInterceptor {
                 if (message instanceof OpenSessionRequest) {
                     opened.incrementAndGet();
                 } else if (message instanceof HaveRequest have) {
-                    offered.addAll(Wire.chunkIds(have.getIds(), Integer.MAX_VALUE));
+                    offered.addAll(WireCodec.chunkIds(have.getIds(), Integer.MAX_VALUE));
                 }
                 super.sendMessage(message);
             }
@@ -113,8 +113,8 @@ class PoolShippingTest implements ClientInterceptor {
         try (TestPool pool = new TestPool(folder, "a", "b")) {
             pool.wish("a", "b");
             pool.settle();
-            try (Shipper shipper =
-                    new Shipper(
+            try (FrameShipper shipper =
+                    new FrameShipper(
                             local,
                             "dr",
                             pool.through(this),

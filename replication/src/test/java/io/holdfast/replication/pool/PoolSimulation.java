@@ -4,16 +4,16 @@ import io.grpc.Context;
 import io.holdfast.chunk.ChunkId;
 import io.holdfast.chunk.ChunkStore;
 import io.holdfast.chunk.EndedJobs;
+import io.holdfast.chunk.FrameRepairer;
 import io.holdfast.chunk.LogPosition;
-import io.holdfast.chunk.Mender;
 import io.holdfast.chunk.gc.GcEffect;
 import io.holdfast.chunk.gc.GcEvent;
 import io.holdfast.standard.PoolMap;
 import io.holdfast.standard.PoolResource;
 import io.holdfast.storage.client.PoolClient;
-import io.holdfast.storage.client.Storage;
 import io.holdfast.storage.client.StorageClient;
 import io.holdfast.storage.client.StorageSession;
+import io.holdfast.storage.client.StorageTarget;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.file.Files;
@@ -69,7 +69,7 @@ final class PoolSimulation {
     }
 
     private record Backup(
-            ChunkId piece, PoolMap map, Storage pool, StorageSession session, Manner manner) {
+            ChunkId piece, PoolMap map, StorageTarget pool, StorageSession session, Manner manner) {
         boolean careless() {
             return manner == Manner.CARELESS || manner == Manner.SLY;
         }
@@ -227,10 +227,10 @@ final class PoolSimulation {
         return Duration.ofHours(hours).toNanos();
     }
 
-    Mender.Other otherSite() {
-        return new Mender.Other() {
+    FrameRepairer.RemoteStore otherSite() {
+        return new FrameRepairer.RemoteStore() {
             @Override
-            public void read(List<ChunkId> ids, Mender.Sink sink) throws IOException {
+            public void read(List<ChunkId> ids, FrameRepairer.Sink sink) throws IOException {
                 for (ChunkId id : ids) {
                     if (wentWithADisk.contains(id)) {
                         sink.accept(frames.bytes(id));
@@ -239,7 +239,7 @@ final class PoolSimulation {
             }
 
             @Override
-            public List<ChunkStore.Tailed> tail(LogPosition from) {
+            public List<ChunkStore.TailEntry> tail(LogPosition from) {
                 return List.of();
             }
         };
@@ -298,11 +298,11 @@ final class PoolSimulation {
 
     /** One round of the leader. */
     private void keep() throws IOException {
-        Map<String, PoolStanding> heard = new TreeMap<>();
+        Map<String, PoolSyncStatus> heard = new TreeMap<>();
         members.values().stream()
                 .filter(SimMember::answers)
                 .forEach(m -> heard.put(m.name, m.leveller.standing()));
-        PoolResource next = PoolStanding.next(pool(), heard);
+        PoolResource next = PoolSyncStatus.next(pool(), heard);
         for (PoolMap.Member leaver : pool().leaving()) {
             // Who is taken out while he is silent is given up, as a lost disk is.
             if (next.member(leaver.node()).isEmpty() && missed.remove(leaver.node())) {
@@ -385,7 +385,7 @@ final class PoolSimulation {
 
     // ---------------------------------------------------------------- backups
 
-    private Storage storage(PoolResource pool) {
+    private StorageTarget storage(PoolResource pool) {
         PoolMap map = pool.map();
         return map.members().size() == 1
                         && map.members().getFirst().endpoint().equals(pool.storage())
@@ -400,7 +400,7 @@ final class PoolSimulation {
                     Math.max(
                             0,
                             record.size() - 1 - (random.nextInt(4) == 0 ? random.nextInt(4) : 0));
-            Storage pool = storage(entry(entry).pool());
+            StorageTarget pool = storage(entry(entry).pool());
             try {
                 StorageSession session = pool.replicate(UUID.randomUUID());
                 Backup backup =
@@ -462,7 +462,7 @@ final class PoolSimulation {
         }
     }
 
-    private void slip(ChunkId id, Storage one) throws IOException {
+    private void slip(ChunkId id, StorageTarget one) throws IOException {
         StorageSession session = one.replicate(UUID.randomUUID());
         try (StorageClient.PutStream put = one.put(session)) {
             put.put(frames.bytes(id));

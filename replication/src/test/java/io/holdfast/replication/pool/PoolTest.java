@@ -67,7 +67,7 @@ class PoolTest {
             assertThat(
                             pool.at(node).store.inventory().stream()
                                     .filter(frame -> frame.kind() == FrameKind.DATA)
-                                    .map(ChunkStore.Tailed::id))
+                                    .map(ChunkStore.TailEntry::id))
                     .as(node)
                     .isNotEmpty()
                     .containsExactlyInAnyOrderElementsOf(ids(shareOf(node, chunks)));

@@ -2,11 +2,11 @@ package io.holdfast.replication.pool;
 
 import com.google.protobuf.ByteString;
 import io.holdfast.chunk.ChunkId;
+import io.holdfast.chunk.ChunkSealer;
 import io.holdfast.chunk.ClientKeys;
 import io.holdfast.chunk.Frame;
 import io.holdfast.chunk.PieceHeader;
 import io.holdfast.chunk.RecoveryKey;
-import io.holdfast.chunk.Sealer;
 import io.holdfast.standard.CatalogRecord;
 import io.holdfast.standard.Chunking;
 import java.nio.charset.StandardCharsets;
@@ -67,7 +67,7 @@ final class SimFrames {
     }
 
     private ChunkId chunk(String name) {
-        try (Sealer sealer = new Sealer(KEYS)) {
+        try (ChunkSealer sealer = new ChunkSealer(KEYS)) {
             return add(
                     "chunk-" + name,
                     sealer.data(plain(name), 0, plain(name).length).frame(),
@@ -76,7 +76,7 @@ final class SimFrames {
     }
 
     private ChunkId node(String name, List<ChunkId> below) {
-        try (Sealer sealer = new Sealer(KEYS)) {
+        try (ChunkSealer sealer = new ChunkSealer(KEYS)) {
             return add(name, sealer.node(plain(name), below).frame(), below);
         }
     }

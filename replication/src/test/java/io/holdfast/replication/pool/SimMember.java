@@ -20,25 +20,25 @@ import io.holdfast.agent.proto.v1.RequestContext;
 import io.holdfast.chunk.ChunkId;
 import io.holdfast.chunk.ChunkStore;
 import io.holdfast.chunk.EndedJobs;
-import io.holdfast.chunk.Mender;
+import io.holdfast.chunk.FrameRepairer;
 import io.holdfast.chunk.PieceHeader;
 import io.holdfast.chunk.folder.FolderChunkStore;
-import io.holdfast.common.Alarms;
+import io.holdfast.common.SecurityAlarms;
 import io.holdfast.standard.Endpoint;
 import io.holdfast.standard.Epoch;
 import io.holdfast.standard.PoolMap;
 import io.holdfast.standard.PoolResource;
 import io.holdfast.standard.Site;
 import io.holdfast.storage.client.StorageClient;
-import io.holdfast.storage.service.PoolSeat;
+import io.holdfast.storage.service.PoolAssignment;
 import io.holdfast.storage.service.StorageLimits;
 import io.holdfast.storage.service.StorageService;
 import io.holdfast.transport.auth.CertificateAuthority;
-import io.holdfast.transport.auth.ContextCheck;
+import io.holdfast.transport.auth.RequestContextCheck;
 import io.holdfast.transport.epoch.EpochGuard;
 import io.holdfast.transport.tls.PeerIdentity;
 import io.holdfast.transport.tls.TlsMaterial;
-import io.holdfast.transport.wire.Wire;
+import io.holdfast.transport.wire.WireCodec;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -57,10 +57,10 @@ import java.util.function.Supplier;
 import java.util.stream.Collectors;
 
 /** A storage of the simulation: the real store, services and leveller, without sockets, and with a record that may lag. */
-final class SimMember implements PoolRecord, PoolSeat {
+final class SimMember implements PoolStateView, PoolAssignment {
     static final Epoch EPOCH = new Epoch(1, Site.LOCAL);
     private static final UUID CLUSTER = new UUID(3, 4);
-    static final Supplier<RequestContext> CONTEXTS = Wire.contexts(CLUSTER, () -> EPOCH);
+    static final Supplier<RequestContext> CONTEXTS = WireCodec.contexts(CLUSTER, () -> EPOCH);
     private static final Duration YEAR = Duration.ofDays(365);
     private static final CertificateAuthority ISSUER =
             CertificateAuthority.createRoot(
@@ -71,7 +71,7 @@ final class SimMember implements PoolRecord, PoolSeat {
             Metadata.Key.of("who", Metadata.ASCII_STRING_MARSHALLER);
     private static final Executor THREADS = Thread::startVirtualThread;
     private static final Channel NOWHERE = InProcessChannelBuilder.forName("nowhere").build();
-    private static final Alarms ALARMS = (_, _, _) -> {};
+    private static final SecurityAlarms ALARMS = (_, _, _) -> {};
 
     final String name;
     final PoolMap.Member address;
@@ -84,7 +84,7 @@ final class SimMember implements PoolRecord, PoolSeat {
     private volatile ManagedChannel channel;
 
     FolderChunkStore store;
-    Leveller leveller;
+    PoolRebalancer leveller;
 
     /** The entry of the record that it has applied. */
     volatile int applied;
@@ -136,11 +136,11 @@ final class SimMember implements PoolRecord, PoolSeat {
                         ALARMS);
         service.joins(this);
         leveller =
-                new Leveller(
+                new PoolRebalancer(
                         name,
                         store,
                         this,
-                        other -> new MemberClient(world.member(other).from(name), CONTEXTS),
+                        other -> new PoolMemberClient(world.member(other).from(name), CONTEXTS),
                         world.otherSite(),
                         service::writers,
                         world::now,
@@ -156,7 +156,7 @@ final class SimMember implements PoolRecord, PoolSeat {
                                         store,
                                         leveller,
                                         Map::of,
-                                        new ContextCheck(CLUSTER, guard, ALARMS)))
+                                        new RequestContextCheck(CLUSTER, guard, ALARMS)))
                         .intercept(
                                 new ServerInterceptor() {
                                     @Override
@@ -205,7 +205,9 @@ final class SimMember implements PoolRecord, PoolSeat {
     /** The frames that it has, up or not. */
     Set<ChunkId> disk() throws IOException {
         return isUp()
-                ? store.inventory().stream().map(ChunkStore.Tailed::id).collect(Collectors.toSet())
+                ? store.inventory().stream()
+                        .map(ChunkStore.TailEntry::id)
+                        .collect(Collectors.toSet())
                 : left;
     }
 
@@ -248,7 +250,7 @@ final class SimMember implements PoolRecord, PoolSeat {
     }
 
     @Override
-    public Mender.Budget budget(UUID client) {
+    public FrameRepairer.Budget budget(UUID client) {
         return service.budgets().of(client.toString());
     }
 
@@ -283,8 +285,8 @@ final class SimMember implements PoolRecord, PoolSeat {
     }
 
     @Override
-    public Word wordOn(PieceHeader piece) {
-        return Word.VOUCHED;
+    public PieceStatus wordOn(PieceHeader piece) {
+        return PieceStatus.VOUCHED;
     }
 
     @Override

@@ -13,18 +13,18 @@ import io.holdfast.agent.proto.v1.Ticket;
 import io.holdfast.agent.proto.v1.TicketBody;
 import io.holdfast.chunk.ChunkId;
 import io.holdfast.chunk.ChunkStore;
-import io.holdfast.chunk.ClientView;
+import io.holdfast.chunk.ClientFrameScope;
 import io.holdfast.chunk.EndedJobs;
 import io.holdfast.chunk.Frame;
 import io.holdfast.chunk.FrameKind;
-import io.holdfast.chunk.Mender;
+import io.holdfast.chunk.FrameRepairer;
 import io.holdfast.chunk.PieceHeader;
 import io.holdfast.chunk.folder.FolderChunkStore;
-import io.holdfast.chunk.gc.CollectedStore;
+import io.holdfast.chunk.gc.CollectableStore;
 import io.holdfast.chunk.gc.GcEffect;
 import io.holdfast.chunk.gc.GcEvent;
 import io.holdfast.chunk.gc.GcState;
-import io.holdfast.common.Alarms;
+import io.holdfast.common.SecurityAlarms;
 import io.holdfast.replication.ship.TestFrames;
 import io.holdfast.standard.CatalogRecord;
 import io.holdfast.standard.Endpoint;
@@ -35,18 +35,18 @@ import io.holdfast.standard.Site;
 import io.holdfast.storage.client.PoolClient;
 import io.holdfast.storage.client.StorageClient;
 import io.holdfast.storage.client.StorageSession;
-import io.holdfast.storage.service.PoolSeat;
+import io.holdfast.storage.service.PoolAssignment;
 import io.holdfast.storage.service.StorageLimits;
 import io.holdfast.storage.service.StorageService;
 import io.holdfast.transport.auth.CertificateAuthority;
-import io.holdfast.transport.auth.ContextCheck;
-import io.holdfast.transport.auth.Tickets;
+import io.holdfast.transport.auth.JobTickets;
+import io.holdfast.transport.auth.RequestContextCheck;
 import io.holdfast.transport.epoch.EpochGuard;
 import io.holdfast.transport.tls.ChannelCache;
 import io.holdfast.transport.tls.GrpcServerHost;
 import io.holdfast.transport.tls.PeerIdentity;
 import io.holdfast.transport.tls.TlsMaterial;
-import io.holdfast.transport.wire.Wire;
+import io.holdfast.transport.wire.WireCodec;
 import java.io.IOException;
 import java.io.RandomAccessFile;
 import java.lang.reflect.InvocationHandler;
@@ -87,8 +87,8 @@ final class TestPool implements AutoCloseable {
                             CLUSTER, Duration.ofDays(9), InstantSource.system(), new SecureRandom())
                     .createIssuing("local", Duration.ofDays(9));
     private static final Map<String, TlsMaterial> IDENTITIES = new ConcurrentHashMap<>();
-    private static final Alarms NOBODY = (_, _, _) -> {};
-    private static final Supplier<RequestContext> CONTEXTS = Wire.contexts(CLUSTER, () -> ONE);
+    private static final SecurityAlarms NOBODY = (_, _, _) -> {};
+    private static final Supplier<RequestContext> CONTEXTS = WireCodec.contexts(CLUSTER, () -> ONE);
 
     private static final Endpoint NOWHERE = Endpoint.of("127.0.0.1", 1);
 
@@ -129,10 +129,10 @@ final class TestPool implements AutoCloseable {
         record = PoolResource.of(at(nodes[0]).address());
     }
 
-    final class Member implements PoolSeat, PoolRecord {
+    final class Member implements PoolAssignment, PoolStateView {
         final String node;
         FolderChunkStore store;
-        Leveller leveller;
+        PoolRebalancer leveller;
         StorageService service;
         GrpcServerHost host;
         boolean up;
@@ -176,23 +176,24 @@ final class TestPool implements AutoCloseable {
                             new FolderChunkStore.Options(
                                     1 << 20,
                                     new GcState.Config(Duration.ZERO, Duration.ofMinutes(5))));
-            CollectedStore sized = sized();
+            CollectableStore sized = sized();
             service = new StorageService(sized, guard, tls, Set::of, StorageLimits.DEFAULT, NOBODY);
             service.joins(this);
             leveller =
-                    new Leveller(
+                    new PoolRebalancer(
                             node,
                             sized,
                             this,
                             other ->
-                                    new MemberClient(
+                                    new PoolMemberClient(
                                             channel(PeerIdentity.STORAGE, node, other), CONTEXTS),
                             TestPool.this::fromOtherSite,
                             service::writers,
                             InstantSource.system(),
                             () -> System.nanoTime() + skipped.toNanos());
             store.poolWith(leveller);
-            store.mendWith(new Mender(sized, leveller.sources(), piece -> budget(payer(piece))));
+            store.mendWith(
+                    new FrameRepairer(sized, leveller.sources(), piece -> budget(payer(piece))));
             host =
                     GrpcServerHost.builder(tls)
                             .listen(new InetSocketAddress("127.0.0.1", port))
@@ -202,7 +203,7 @@ final class TestPool implements AutoCloseable {
                                             store,
                                             leveller,
                                             Map::of,
-                                            new ContextCheck(CLUSTER, guard, NOBODY)),
+                                            new RequestContextCheck(CLUSTER, guard, NOBODY)),
                                     PoolService.ROLES)
                             .start();
             port = host.port();
@@ -210,7 +211,7 @@ final class TestPool implements AutoCloseable {
             channels.values().forEach(cache -> cache.forget(address().endpoint()));
         }
 
-        private CollectedStore sized() {
+        private CollectableStore sized() {
             FolderChunkStore real = store;
             InvocationHandler handler =
                     (_, method, arguments) -> {
@@ -227,22 +228,22 @@ final class TestPool implements AutoCloseable {
                         }
                         try {
                             Object result = method.invoke(real, arguments);
-                            return result instanceof ClientView.Frames frames
+                            return result instanceof ClientFrameScope.Frames frames
                                     ? watched(frames)
                                     : result;
                         } catch (InvocationTargetException e) {
                             throw e.getCause();
                         }
                     };
-            return (CollectedStore)
+            return (CollectableStore)
                     Proxy.newProxyInstance(
                             getClass().getClassLoader(),
-                            new Class<?>[] {CollectedStore.class},
+                            new Class<?>[] {CollectableStore.class},
                             handler);
         }
 
-        private ClientView.Frames watched(ClientView.Frames frames) {
-            return new ClientView.LentOn(frames) {
+        private ClientFrameScope.Frames watched(ClientFrameScope.Frames frames) {
+            return new ClientFrameScope.ForwardingFrames(frames) {
                 @Override
                 public byte[] read(ChunkId id) throws IOException {
                     reads.accept(id);
@@ -274,7 +275,7 @@ final class TestPool implements AutoCloseable {
         }
 
         @Override
-        public Mender.Budget budget(UUID client) {
+        public FrameRepairer.Budget budget(UUID client) {
             return service.budgets().of(client.toString());
         }
 
@@ -309,8 +310,8 @@ final class TestPool implements AutoCloseable {
         }
 
         @Override
-        public Word wordOn(PieceHeader piece) {
-            return nobodys.contains(piece.id()) ? Word.NOBODYS : Word.VOUCHED;
+        public PieceStatus wordOn(PieceHeader piece) {
+            return nobodys.contains(piece.id()) ? PieceStatus.NOBODYS : PieceStatus.VOUCHED;
         }
 
         @Override
@@ -377,7 +378,7 @@ final class TestPool implements AutoCloseable {
         }
     }
 
-    private void fromOtherSite(List<ChunkId> ids, Mender.Sink sink) throws IOException {
+    private void fromOtherSite(List<ChunkId> ids, FrameRepairer.Sink sink) throws IOException {
         for (ChunkId id : ids) {
             if (otherSite.containsKey(id)) {
                 sink.accept(otherSite.get(id));
@@ -449,7 +450,7 @@ final class TestPool implements AutoCloseable {
     /** The leader's round. */
     void step() {
         record =
-                PoolStanding.next(
+                PoolSyncStatus.next(
                         record,
                         running().stream()
                                 .collect(
@@ -506,12 +507,12 @@ final class TestPool implements AutoCloseable {
                 piece,
                 Purpose.BACKUP,
                 TicketBody.newBuilder()
-                        .setPieces(Wire.bytes(before))
+                        .setPieces(WireCodec.bytes(before))
                         .setMaxBytes(1L << 40)
-                        .setPiece(Wire.bytes(row.piece()))
+                        .setPiece(WireCodec.bytes(row.piece()))
                         .setFields(
                                 PieceFields.newBuilder()
-                                        .setClient(Wire.bytes(row.client()))
+                                        .setClient(WireCodec.bytes(row.client()))
                                         .setClientName(row.clientName())
                                         .setDataPiece(row.dataPiece())
                                         .setType(row.type())
@@ -527,7 +528,7 @@ final class TestPool implements AutoCloseable {
         return open(
                 piece,
                 Purpose.RESTORE,
-                TicketBody.newBuilder().setPieces(Wire.bytes(Frame.id(piece.header()))));
+                TicketBody.newBuilder().setPieces(WireCodec.bytes(Frame.id(piece.header()))));
     }
 
     /** A session of the piece's client that leaves out all members but these. */
@@ -547,7 +548,7 @@ final class TestPool implements AutoCloseable {
                 Purpose.RESTORE,
                 TicketBody.newBuilder()
                         .setNamesOnly(true)
-                        .setPieces(Wire.bytes(Frame.id(piece.header()))));
+                        .setPieces(WireCodec.bytes(Frame.id(piece.header()))));
     }
 
     private interface Opening {
@@ -570,19 +571,19 @@ final class TestPool implements AutoCloseable {
     Ticket ticket(PieceHeader header, UUID job, Purpose purpose, TicketBody.Builder body) {
         UUID client = header.record().client();
         PoolMap map = record.map();
-        return Tickets.sign(
-                body.setCluster(Wire.bytes(CLUSTER))
+        return JobTickets.sign(
+                body.setCluster(WireCodec.bytes(CLUSTER))
                         .setEpoch(ONE.encoded())
-                        .setJob(Wire.bytes(job))
-                        .setClient(Wire.bytes(client))
+                        .setJob(WireCodec.bytes(job))
+                        .setClient(WireCodec.bytes(client))
                         .setAgent(client.toString())
                         .setStorage(
                                 map.nodes().size() == 1 && body.getNamesOnly()
                                         ? map.nodes().getFirst()
                                         : "named")
                         .setPurpose(purpose)
-                        .setDomain(Wire.bytes(header.domain()))
-                        .setEndMicros(Tickets.endMicros(InstantSource.system()))
+                        .setDomain(WireCodec.bytes(header.domain()))
+                        .setEndMicros(JobTickets.endMicros(InstantSource.system()))
                         .setPool(map.print())
                         .build(),
                 identity(PeerIdentity.NODE, "l1"));

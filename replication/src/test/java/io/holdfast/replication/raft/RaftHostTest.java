@@ -4,26 +4,26 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import com.google.protobuf.ByteString;
-import io.holdfast.modeswitch.ChangeKind;
-import io.holdfast.replication.site.ProtectionWatch;
-import io.holdfast.replication.site.Recovered;
-import io.holdfast.replication.site.SiteDescription;
+import io.holdfast.modeswitch.EpochChangeKind;
+import io.holdfast.replication.site.NodeDescription;
+import io.holdfast.replication.site.RecoveredJobs;
+import io.holdfast.replication.site.SiteAckWaiter;
 import io.holdfast.replication.state.ClusterState;
-import io.holdfast.replication.state.Command;
-import io.holdfast.replication.state.Divergence;
+import io.holdfast.replication.state.CommandEntry;
+import io.holdfast.replication.state.CommandReply;
+import io.holdfast.replication.state.DivergenceDetector;
+import io.holdfast.replication.state.DivergenceReport;
 import io.holdfast.replication.state.DivergentJob;
-import io.holdfast.replication.state.Entry;
 import io.holdfast.replication.state.JobState;
-import io.holdfast.replication.state.LossEntry;
-import io.holdfast.replication.state.Reply;
-import io.holdfast.replication.state.ReturnReport;
+import io.holdfast.replication.state.LogTail;
+import io.holdfast.replication.state.PossiblyLostJob;
 import io.holdfast.replication.state.Samples;
-import io.holdfast.replication.state.Seed;
-import io.holdfast.replication.state.Tail;
+import io.holdfast.replication.state.SeedSnapshot;
+import io.holdfast.replication.state.StateCommand;
 import io.holdfast.standard.Epoch;
 import io.holdfast.standard.Resource;
 import io.holdfast.standard.Site;
-import io.holdfast.transport.tls.Revocations;
+import io.holdfast.transport.tls.RevocationLookup;
 import io.holdfast.transport.wire.RemoteException;
 import java.io.IOException;
 import java.net.InetAddress;
@@ -56,9 +56,9 @@ class RaftHostTest {
     private static final Epoch E1 = new Epoch(1, Site.LOCAL);
     private static final Epoch E2 = new Epoch(2, Site.DR);
     private static final Epoch E3 = new Epoch(3, Site.LOCAL);
-    private static final UUID LINEAGE1 = LineageSpec.idOf(TestNode.CLUSTER, E1);
-    private static final UUID LINEAGE2 = LineageSpec.idOf(TestNode.CLUSTER, E2);
-    private static final UUID LINEAGE3 = LineageSpec.idOf(TestNode.CLUSTER, E3);
+    private static final UUID LINEAGE1 = RaftGroupSpec.idOf(TestNode.CLUSTER, E1);
+    private static final UUID LINEAGE2 = RaftGroupSpec.idOf(TestNode.CLUSTER, E2);
+    private static final UUID LINEAGE3 = RaftGroupSpec.idOf(TestNode.CLUSTER, E3);
     private static final RaftSettings SMALL_LOG =
             tuned(RaftSettings.LOOPBACK, RaftSettings.LOOPBACK.submitTimeout(), 20, 5);
 
@@ -98,8 +98,8 @@ class RaftHostTest {
         }
     }
 
-    private static Written write(TestNode node, UUID lineage, Epoch epoch, Command command)
-            throws IOException {
+    private static CommittedWrite write(
+            TestNode node, UUID lineage, Epoch epoch, StateCommand command) throws IOException {
         return RaftHost.await(node.host.submit(lineage, epoch, command, UUID.randomUUID()));
     }
 
@@ -112,14 +112,15 @@ class RaftHostTest {
 
     /** The p2-small layout: l1 votes, d1 listens; both know the first state. */
     private void openSmall(TestNode l1, TestNode d1) throws Exception {
-        LineageSpec spec =
-                new LineageSpec(LINEAGE1, List.of(l1.member(true, 1), d1.member(false, 0)));
+        RaftGroupSpec spec =
+                new RaftGroupSpec(LINEAGE1, List.of(l1.member(true, 1), d1.member(false, 0)));
         l1.host.createLineage(spec);
         d1.host.createLineage(spec);
         l1.host.seed(
                 LINEAGE1,
-                Seed.of(ClusterState.empty(), Command.EpochChange.first(E1, LINEAGE1, "x")));
-        write(l1, LINEAGE1, E1, new Command.PutMbr(Samples.mbr()));
+                SeedSnapshot.of(
+                        ClusterState.empty(), StateCommand.EpochChange.first(E1, LINEAGE1, "x")));
+        write(l1, LINEAGE1, E1, new StateCommand.PutMbr(Samples.mbr()));
     }
 
     @Test
@@ -127,27 +128,33 @@ class RaftHostTest {
         TestNode l1 = node("l1", Site.LOCAL, "127.10.11.44", RaftSettings.LOOPBACK);
         TestNode d1 = node("d1", Site.DR, "127.50.4.4", RaftSettings.LOOPBACK);
         openSmall(l1, d1);
-        ProtectionWatch watch = l1.watch(LINEAGE1, E1, 1, List.of(d1));
+        SiteAckWaiter watch = l1.watch(LINEAGE1, E1, 1, List.of(d1));
 
         UUID operation = UUID.randomUUID();
-        Command put = new Command.PutResource(Samples.client(10, "crit"), Command.NEW);
-        Written here = RaftHost.await(l1.host.submit(LINEAGE1, E1, put, operation));
+        StateCommand put =
+                new StateCommand.PutResource(Samples.client(10, "crit"), StateCommand.NEW);
+        CommittedWrite here = RaftHost.await(l1.host.submit(LINEAGE1, E1, put, operation));
         assertThat(here.requireDone()).isEqualTo(1);
         watch.whenProtected(here.index()).get(20, TimeUnit.SECONDS);
 
         eventually("d1 knows the leader", () -> d1.host.leader(LINEAGE1).equals(Optional.of("l1")));
-        Written again = RaftHost.await(d1.host.submit(LINEAGE1, E1, put, operation));
+        CommittedWrite again = RaftHost.await(d1.host.submit(LINEAGE1, E1, put, operation));
         assertThat(again.index()).as("asked again through the listener").isEqualTo(here.index());
         assertThat(again.requireDone()).isEqualTo(1);
-        Written there =
-                write(d1, LINEAGE1, E1, new Command.PutResource(Samples.client(10, "renamed"), 1));
+        CommittedWrite there =
+                write(
+                        d1,
+                        LINEAGE1,
+                        E1,
+                        new StateCommand.PutResource(Samples.client(10, "renamed"), 1));
         assertThat(there.requireDone()).isEqualTo(2);
         ClusterState read = RaftHost.await(d1.host.readLinearizable(LINEAGE1));
         assertThat(read.resource(Resource.Type.CLIENT, "renamed")).isPresent();
         assertThat(RaftHost.await(l1.host.readLinearizable(LINEAGE1)).resources()).hasSize(1);
 
-        Written refused = write(l1, LINEAGE1, E2, new Command.AuditNote("a", "b", ""));
-        assertThat(((Reply.Refused) refused.reply()).code()).isEqualTo(Reply.Code.FUTURE_EPOCH);
+        CommittedWrite refused = write(l1, LINEAGE1, E2, new StateCommand.AuditNote("a", "b", ""));
+        assertThat(((CommandReply.Refused) refused.reply()).code())
+                .isEqualTo(CommandReply.Code.FUTURE_EPOCH);
         assertThatThrownBy(refused::requireDone).isInstanceOf(RefusedException.class);
         assertThatThrownBy(() -> write(l1, LINEAGE2, E1, put))
                 .isInstanceOf(SubmitException.Unavailable.class);
@@ -157,7 +164,7 @@ class RaftHostTest {
                                 l1,
                                 LINEAGE1,
                                 E1,
-                                new Command.SeedChunk(
+                                new StateCommand.SeedChunk(
                                         UUID.randomUUID(), 0, ByteString.copyFrom(big))))
                 .isInstanceOf(IllegalArgumentException.class)
                 .hasMessageContaining("at most");
@@ -211,7 +218,7 @@ class RaftHostTest {
         openSmall(l1, d1);
         caughtUp(d1, l1, LINEAGE1);
         l1.tls.obey(
-                new Revocations() {
+                new RevocationLookup() {
                     @Override
                     public Optional<Instant> until(String subject) {
                         return Optional.of(Instant.MAX).filter(_ -> subject.equals("node/d1"));
@@ -224,11 +231,11 @@ class RaftHostTest {
                 });
         long last = 0;
         for (int i = 0; i < 20; i++) {
-            last = write(l1, LINEAGE1, E1, new Command.AuditNote("a", "b", "" + i)).index();
+            last = write(l1, LINEAGE1, E1, new StateCommand.AuditNote("a", "b", "" + i)).index();
         }
         Thread.sleep(1_000); // several heartbeats, each of which would tell it
         assertThat(d1.host.appliedIndex(LINEAGE1)).isLessThan(last);
-        l1.tls.obey(Revocations.NONE);
+        l1.tls.obey(RevocationLookup.NONE);
         caughtUp(d1, l1, LINEAGE1);
     }
 
@@ -237,11 +244,11 @@ class RaftHostTest {
         TestNode l1 = node("l1", Site.LOCAL, "127.10.11.44", RaftSettings.LOOPBACK);
         TestNode d1 = node("d1", Site.DR, "127.50.4.4", RaftSettings.LOOPBACK);
         openSmall(l1, d1);
-        ProtectionWatch watch = l1.watch(LINEAGE1, E1, 1, List.of(d1));
+        SiteAckWaiter watch = l1.watch(LINEAGE1, E1, 1, List.of(d1));
         write(l1, LINEAGE1, E1, Samples.opened(20));
         write(l1, LINEAGE1, E1, Samples.completed(20));
-        write(l1, LINEAGE1, E1, new Command.ProtectedMark(Samples.id(20)));
-        Written open = write(l1, LINEAGE1, E1, Samples.opened(21));
+        write(l1, LINEAGE1, E1, new StateCommand.ProtectedMark(Samples.id(20)));
+        CommittedWrite open = write(l1, LINEAGE1, E1, Samples.opened(21));
         watch.whenProtected(open.index()).get(20, TimeUnit.SECONDS);
         ClusterState protectedState = l1.state(LINEAGE1);
 
@@ -250,8 +257,12 @@ class RaftHostTest {
         write(l1, LINEAGE1, E1, Samples.completed(21));
         write(l1, LINEAGE1, E1, Samples.opened(22));
         write(l1, LINEAGE1, E1, Samples.completed(22));
-        write(l1, LINEAGE1, E1, new Command.PutResource(Samples.client(40, "late"), Command.NEW));
-        Written last = write(l1, LINEAGE1, E1, Samples.opened(23));
+        write(
+                l1,
+                LINEAGE1,
+                E1,
+                new StateCommand.PutResource(Samples.client(40, "late"), StateCommand.NEW));
+        CommittedWrite last = write(l1, LINEAGE1, E1, Samples.opened(23));
         assertThat(watch.whenProtected(last.index())).isNotDone();
         l1.kill();
         d1.start(E1);
@@ -266,40 +277,40 @@ class RaftHostTest {
                             assertThat(e.stale()).isTrue();
                             assertThat(e.maxEpoch()).contains(E2);
                         });
-        Tail tail = dr.ask(dr).readTail(LINEAGE1, E2);
+        LogTail tail = dr.ask(dr).readTail(LINEAGE1, E2);
         assertThat(tail.lastIndex()).isGreaterThanOrEqualTo(open.index());
         ClusterState seed = tail.materialize();
         assertThat(seed.jobs()).isEqualTo(protectedState.jobs());
         String archive = dr.ask(dr).closeLineage(LINEAGE1, E2, "failover");
         assertThat(Path.of(archive).resolve("current")).isDirectory();
-        dr.ask(dr).openLineage(new LineageSpec(LINEAGE2, List.of(d1.member(true, 1))), E2, false);
+        dr.ask(dr).openLineage(new RaftGroupSpec(LINEAGE2, List.of(d1.member(true, 1))), E2, false);
         d1.host.seed(
                 LINEAGE2,
-                Seed.of(
+                SeedSnapshot.of(
                         seed,
                         tail.fork(
                                 E2,
                                 LINEAGE2,
-                                ChangeKind.FORCED,
+                                EpochChangeKind.FORCED,
                                 "failover: site lost",
                                 "alice",
                                 0)));
         assertThat(d1.state(LINEAGE2).epoch()).isEqualTo(E2);
         assertThat(d1.state(LINEAGE2).job(Samples.id(20)).orElseThrow().isProtected()).isTrue();
         assertThat(d1.state(LINEAGE2).lossLedger())
-                .containsExactly(new LossEntry(Samples.id(21), JobState.OPEN));
+                .containsExactly(new PossiblyLostJob(Samples.id(21), JobState.OPEN));
         write(d1, LINEAGE2, E2, Samples.opened(30));
         write(d1, LINEAGE2, E2, Samples.completed(30));
         // again, because its outcome might have been unknown: refused, nothing changes
         assertThatThrownBy(() ->
                         d1.host.seed(
                                 LINEAGE2,
-                                Seed.of(
+                                SeedSnapshot.of(
                                         seed,
                                         tail.fork(
                                                 E2,
                                                 LINEAGE2,
-                                                ChangeKind.FORCED,
+                                                EpochChangeKind.FORCED,
                                                 "again",
                                                 "alice",
                                                 0))))
@@ -308,10 +319,10 @@ class RaftHostTest {
         // local returns: Raft lets it write into its own past, epochs do not
         l1.start(E1);
         eventually("l1 leads its past", () -> l1.host.isLeader(LINEAGE1));
-        Written zombie = write(l1, LINEAGE1, E2, new Command.AuditNote("z", "z", ""));
-        assertThat(zombie.reply()).isInstanceOf(Reply.Refused.class);
+        CommittedWrite zombie = write(l1, LINEAGE1, E2, new StateCommand.AuditNote("z", "z", ""));
+        assertThat(zombie.reply()).isInstanceOf(CommandReply.Refused.class);
         d1.works.set(Optional.of(LINEAGE2));
-        SiteDescription described = l1.ask(d1).describe(Optional.of(E1));
+        NodeDescription described = l1.ask(d1).describe(Optional.of(E1));
         assertThat(described.promise()).contains(E2);
         assertThat(described.epoch()).contains(E2);
         assertThat(described.leader()).isTrue();
@@ -319,23 +330,23 @@ class RaftHostTest {
         l1.handler.promise(E2, "fenced by d1");
 
         // what only local knew is merged, its past is archived, it joins as a listener
-        Tail pastTail = l1.host.readTail(LINEAGE1);
+        LogTail pastTail = l1.host.readTail(LINEAGE1);
         ClusterState past = pastTail.materialize();
         ClusterState ours = l1.ask(d1).readTail(LINEAGE2, E2).materialize();
-        List<Tail.LogEntry> pastLog = l1.host.readLog(LINEAGE1, pastTail.lastIndex());
+        List<LogTail.LogEntry> pastLog = l1.host.readLog(LINEAGE1, pastTail.lastIndex());
         assertThat(pastLog.getLast().index()).isEqualTo(pastTail.lastIndex());
-        ReturnReport report =
-                Divergence.report(
+        DivergenceReport report =
+                DivergenceDetector.report(
                         "l1",
                         LINEAGE1,
-                        Divergence.forkOf(LINEAGE1, past, ours).orElseThrow(),
+                        DivergenceDetector.forkOf(LINEAGE1, past, ours).orElseThrow(),
                         past,
                         pastLog,
                         pastTail.lastTerm(),
                         pastTail.lastIndex(),
                         ours);
         l1.ask(d1).handOver(E2, "l1", report);
-        ReturnReport kept = d1.state(LINEAGE2).reports().getFirst();
+        DivergenceReport kept = d1.state(LINEAGE2).reports().getFirst();
         assertThat(kept.members()).containsExactly("l1");
         assertThat(kept.resources())
                 .singleElement()
@@ -349,62 +360,68 @@ class RaftHostTest {
                         DivergentJob.Fate.RECOVERED,
                         DivergentJob.Fate.RECOVERED,
                         DivergentJob.Fate.ABORTED);
-        Entry note = new Entry(UUID.randomUUID(), E2, 0, new Command.AuditNote("l1", "sneaks", ""));
+        CommandEntry note =
+                new CommandEntry(
+                        UUID.randomUUID(), E2, 0, new StateCommand.AuditNote("l1", "sneaks", ""));
         assertThatThrownBy(() -> d1.handler.handOver(E2, note))
                 .isInstanceOf(IllegalArgumentException.class)
                 .hasMessageContaining("AuditNote");
-        Recovered recovered = l1.ask(d1).recover(E2, LINEAGE1, past.unprotectedPieces());
+        RecoveredJobs recovered = l1.ask(d1).recover(E2, LINEAGE1, past.unprotectedPieces());
         assertThat(recovered.merged()).containsExactlyInAnyOrder(Samples.id(21), Samples.id(22));
         assertThat(d1.state(LINEAGE2).job(Samples.id(22)).orElseThrow().recovered()).isTrue();
         Path old = l1.host.closeLineage(LINEAGE1).orElseThrow();
         assertThat(old.resolve("current/raft-meta")).exists();
         l1.ask(l1)
                 .openLineage(
-                        new LineageSpec(LINEAGE2, List.of(d1.member(true, 1), l1.member(false, 0))),
+                        new RaftGroupSpec(
+                                LINEAGE2, List.of(d1.member(true, 1), l1.member(false, 0))),
                         E2,
                         true);
-        ProtectionWatch drWatch = d1.watch(LINEAGE2, E2, 1, List.of(l1));
+        SiteAckWaiter drWatch = d1.watch(LINEAGE2, E2, 1, List.of(l1));
         d1.host.addMember(LINEAGE2, l1.member(false, 0));
         caughtUp(l1, d1, LINEAGE2);
         for (int recoveredJob : List.of(21, 22, 30)) {
-            write(d1, LINEAGE2, E2, new Command.ProtectedMark(Samples.id(recoveredJob)));
+            write(d1, LINEAGE2, E2, new StateCommand.ProtectedMark(Samples.id(recoveredJob)));
         }
-        Command.SwitchPrepare goHome = new Command.SwitchPrepare(Site.LOCAL, "home", "a", 0);
-        assertThat(write(d1, LINEAGE2, E2, goHome).reply()).isInstanceOf(Reply.Refused.class);
-        write(d1, LINEAGE2, E2, new Command.ReportSigned(LINEAGE1, "alice", "seen"));
-        Written home = write(d1, LINEAGE2, E2, goHome);
+        StateCommand.SwitchPrepare goHome =
+                new StateCommand.SwitchPrepare(Site.LOCAL, "home", "a", 0);
+        assertThat(write(d1, LINEAGE2, E2, goHome).reply())
+                .isInstanceOf(CommandReply.Refused.class);
+        write(d1, LINEAGE2, E2, new StateCommand.ReportSigned(LINEAGE1, "alice", "seen"));
+        CommittedWrite home = write(d1, LINEAGE2, E2, goHome);
         drWatch.whenProtected(home.index()).get(20, TimeUnit.SECONDS);
 
         // planned way home: the drained lineage ends in the new epoch, local seeds from it
-        Written change =
+        CommittedWrite change =
                 write(
                         d1,
                         LINEAGE2,
                         E2,
-                        new Command.EpochChange(
+                        new StateCommand.EpochChange(
                                 E3,
                                 LINEAGE3,
                                 Optional.of(LINEAGE2),
                                 0,
                                 0,
                                 ByteString.EMPTY,
-                                ChangeKind.PLANNED,
+                                EpochChangeKind.PLANNED,
                                 "switchover",
                                 "alice"));
         drWatch.whenProtected(change.index()).get(20, TimeUnit.SECONDS);
         l1.handler.promise(E3, "switchover");
         d1.handler.promise(E3, "switchover");
-        Tail drained = l1.host.readTail(LINEAGE2);
+        LogTail drained = l1.host.readTail(LINEAGE2);
         ClusterState homeState = drained.materialize();
         l1.host.closeLineage(LINEAGE2);
-        LineageSpec third =
-                new LineageSpec(LINEAGE3, List.of(l1.member(true, 1), d1.member(false, 0)));
+        RaftGroupSpec third =
+                new RaftGroupSpec(LINEAGE3, List.of(l1.member(true, 1), d1.member(false, 0)));
         l1.handler.openLineage(third, E3, false);
         l1.host.seed(
                 LINEAGE3,
-                Seed.of(
+                SeedSnapshot.of(
                         homeState,
-                        drained.fork(E3, LINEAGE3, ChangeKind.PLANNED, "switchover", "alice", 0)));
+                        drained.fork(
+                                E3, LINEAGE3, EpochChangeKind.PLANNED, "switchover", "alice", 0)));
         l1.ask(d1).closeLineage(LINEAGE2, E3, "switchover");
         l1.ask(d1).openLineage(third, E3, true);
         caughtUp(d1, l1, LINEAGE3);
@@ -412,8 +429,8 @@ class RaftHostTest {
         assertThat(d1.state(LINEAGE3).epochs()).hasSize(3);
         assertThat(d1.state(LINEAGE3).job(Samples.id(30)).orElseThrow().state())
                 .isEqualTo(JobState.COMPLETE_WITH_WARNINGS);
-        ProtectionWatch third1 = l1.watch(LINEAGE3, E3, 1, List.of(d1));
-        Written at = write(l1, LINEAGE3, E3, new Command.AuditNote("a", "home", ""));
+        SiteAckWaiter third1 = l1.watch(LINEAGE3, E3, 1, List.of(d1));
+        CommittedWrite at = write(l1, LINEAGE3, E3, new StateCommand.AuditNote("a", "home", ""));
         third1.whenProtected(at.index()).get(20, TimeUnit.SECONDS);
         assertThat(l1.fatal).isEmpty();
         assertThat(d1.fatal).isEmpty();
@@ -424,12 +441,12 @@ class RaftHostTest {
         TestNode l1 = node("l1", Site.LOCAL, "127.10.11.44", RaftSettings.LOOPBACK);
         TestNode d1 = node("d1", Site.DR, "127.50.4.4", RaftSettings.LOOPBACK);
         openSmall(l1, d1);
-        ProtectionWatch watch = l1.watch(LINEAGE1, E1, 1, List.of(d1));
-        Written first = write(l1, LINEAGE1, E1, new Command.AuditNote("a", "1", ""));
+        SiteAckWaiter watch = l1.watch(LINEAGE1, E1, 1, List.of(d1));
+        CommittedWrite first = write(l1, LINEAGE1, E1, new StateCommand.AuditNote("a", "1", ""));
         watch.whenProtected(first.index()).get(20, TimeUnit.SECONDS);
         d1.handler.promise(E2, "failover while local is alive");
-        Tail tail = d1.host.readTail(LINEAGE1);
-        Written second = write(l1, LINEAGE1, E1, new Command.AuditNote("a", "2", ""));
+        LogTail tail = d1.host.readTail(LINEAGE1);
+        CommittedWrite second = write(l1, LINEAGE1, E1, new StateCommand.AuditNote("a", "2", ""));
         caughtUp(d1, l1, LINEAGE1);
         assertThat(d1.host.appliedIndex(LINEAGE1)).isGreaterThanOrEqualTo(second.index());
         Thread.sleep(300);
@@ -451,13 +468,14 @@ class RaftHostTest {
                     l1,
                     LINEAGE1,
                     E1,
-                    new Command.PutResource(Samples.client(10, "crit" + i), Command.ANY_VERSION));
+                    new StateCommand.PutResource(
+                            Samples.client(10, "crit" + i), StateCommand.ANY_VERSION));
         }
         Path machine = l1.folder.resolve("raft/lineages/" + LINEAGE1 + "/sm");
         eventually("l1 has taken snapshots", () -> snapshots(machine) > 0);
         Path log = l1.folder.resolve("raft/lineages/" + LINEAGE1 + "/current");
         l1.host.takeSnapshot(LINEAGE1);
-        write(l1, LINEAGE1, E1, new Command.AuditNote("a", "after the snapshot", ""));
+        write(l1, LINEAGE1, E1, new StateCommand.AuditNote("a", "after the snapshot", ""));
         ClusterState before = l1.state(LINEAGE1);
         assertThat(log).isDirectory();
         l1.kill();
@@ -469,14 +487,14 @@ class RaftHostTest {
         d1.start(E1);
         caughtUp(d1, l1, LINEAGE1);
         assertThat(d1.state(LINEAGE1)).isEqualTo(l1.state(LINEAGE1));
-        write(l1, LINEAGE1, E1, new Command.AuditNote("a", "goes on", ""));
+        write(l1, LINEAGE1, E1, new StateCommand.AuditNote("a", "goes on", ""));
         caughtUp(d1, l1, LINEAGE1);
 
         // a new listener has nothing: everything before the log's start comes as a snapshot
         TestNode d2 = node("d2", Site.DR, "127.50.4.5", SMALL_LOG);
-        List<Member> members = new ArrayList<>(l1.host.members(LINEAGE1));
+        List<RaftMember> members = new ArrayList<>(l1.host.members(LINEAGE1));
         members.add(d2.member(false, 0));
-        d2.host.joinLineage(new LineageSpec(LINEAGE1, members));
+        d2.host.joinLineage(new RaftGroupSpec(LINEAGE1, members));
         l1.host.addMember(LINEAGE1, d2.member(false, 0));
         caughtUp(d2, l1, LINEAGE1);
         assertThat(d2.state(LINEAGE1)).isEqualTo(l1.state(LINEAGE1));
@@ -498,8 +516,8 @@ class RaftHostTest {
         TestNode l1 = node("l1", Site.LOCAL, "127.10.11.44", SMALL_LOG);
         TestNode d1 = node("d1", Site.DR, "127.50.4.4", SMALL_LOG);
         TestNode w1 = node("w1", Site.WITNESS, "127.60.4.4", SMALL_LOG);
-        LineageSpec spec =
-                new LineageSpec(
+        RaftGroupSpec spec =
+                new RaftGroupSpec(
                         LINEAGE1,
                         List.of(l1.member(true, 2), d1.member(true, 1), w1.member(true, 0)));
         for (TestNode node : List.of(l1, d1, w1)) {
@@ -508,14 +526,19 @@ class RaftHostTest {
         eventually("l1 leads", () -> l1.host.isLeader(LINEAGE1));
         l1.host.seed(
                 LINEAGE1,
-                Seed.of(ClusterState.empty(), Command.EpochChange.first(E1, LINEAGE1, "x")));
-        write(l1, LINEAGE1, E1, new Command.PutMbr(Samples.mbr()));
+                SeedSnapshot.of(
+                        ClusterState.empty(), StateCommand.EpochChange.first(E1, LINEAGE1, "x")));
+        write(l1, LINEAGE1, E1, new StateCommand.PutMbr(Samples.mbr()));
         caughtUp(d1, l1, LINEAGE1);
         d1.kill();
         for (int i = 0; i < 30; i++) {
-            write(l1, LINEAGE1, E1, new Command.AuditNote("a", "note " + i, ""));
+            write(l1, LINEAGE1, E1, new StateCommand.AuditNote("a", "note " + i, ""));
         }
-        write(l1, LINEAGE1, E1, new Command.PutResource(Samples.client(40, "late"), Command.NEW));
+        write(
+                l1,
+                LINEAGE1,
+                E1,
+                new StateCommand.PutResource(Samples.client(40, "late"), StateCommand.NEW));
         w1.kill();
 
         Path closed = l1.host.closeLineage(LINEAGE1).orElseThrow();
@@ -530,7 +553,7 @@ class RaftHostTest {
                                 .resource(Resource.Type.CLIENT, "late"))
                 .as("committed by l1 and w1")
                 .isPresent();
-        write(d1, LINEAGE1, E1, new Command.AuditNote("a", "goes on", ""));
+        write(d1, LINEAGE1, E1, new StateCommand.AuditNote("a", "goes on", ""));
 
         l1.kill();
         w1.start(E1);
@@ -547,27 +570,28 @@ class RaftHostTest {
         TestNode l1 = node("l1", Site.LOCAL, "127.10.11.44", RaftSettings.LOOPBACK);
         TestNode l4 = node("l4", Site.LOCAL, "127.10.11.45", RaftSettings.LOOPBACK);
         TestNode d1 = node("d1", Site.DR, "127.50.4.4", RaftSettings.LOOPBACK);
-        l1.host.createLineage(new LineageSpec(LINEAGE1, List.of(l1.member(true, 1))));
+        l1.host.createLineage(new RaftGroupSpec(LINEAGE1, List.of(l1.member(true, 1))));
         eventually("l1 leads", () -> l1.host.isLeader(LINEAGE1));
         l1.host.seed(
                 LINEAGE1,
-                Seed.of(ClusterState.empty(), Command.EpochChange.first(E1, LINEAGE1, "x")));
+                SeedSnapshot.of(
+                        ClusterState.empty(), StateCommand.EpochChange.first(E1, LINEAGE1, "x")));
         d1.host.joinLineage(
-                new LineageSpec(LINEAGE1, List.of(l1.member(true, 1), d1.member(false, 0))));
-        Member listener = d1.member(false, 0);
+                new RaftGroupSpec(LINEAGE1, List.of(l1.member(true, 1), d1.member(false, 0))));
+        RaftMember listener = d1.member(false, 0);
         l1.host.addMember(LINEAGE1, listener);
-        write(l1, LINEAGE1, E1, new Command.PutMbr(Samples.mbr()));
+        write(l1, LINEAGE1, E1, new StateCommand.PutMbr(Samples.mbr()));
         caughtUp(d1, l1, LINEAGE1);
 
         d1.kill();
         Thread.sleep(
                 RaftSettings.LOOPBACK.electionMax().multipliedBy(2)); // until it counts as silent
         l4.host.joinLineage(
-                new LineageSpec(
+                new RaftGroupSpec(
                         LINEAGE1, List.of(l1.member(true, 1), listener, l4.member(false, 0))));
         l1.host.addMember(LINEAGE1, l4.member(false, 0));
 
-        write(l1, LINEAGE1, E1, new Command.AuditNote("a", "after the change", ""));
+        write(l1, LINEAGE1, E1, new StateCommand.AuditNote("a", "after the change", ""));
         d1.start(E1);
         caughtUp(l4, l1, LINEAGE1);
         caughtUp(d1, l1, LINEAGE1);
@@ -578,8 +602,8 @@ class RaftHostTest {
         TestNode l1 = node("l1", Site.LOCAL, "127.10.11.44", RaftSettings.LOOPBACK);
         TestNode l2 = node("l2", Site.LOCAL, "127.10.11.45", RaftSettings.LOOPBACK);
         TestNode d1 = node("d1", Site.DR, "127.50.4.4", RaftSettings.LOOPBACK);
-        LineageSpec spec =
-                new LineageSpec(
+        RaftGroupSpec spec =
+                new RaftGroupSpec(
                         LINEAGE1,
                         List.of(l1.member(true, 2), l2.member(true, 1), d1.member(false, 0)));
         for (TestNode node : List.of(l1, l2, d1)) {
@@ -588,27 +612,28 @@ class RaftHostTest {
         eventually("l1 leads", () -> l1.host.isLeader(LINEAGE1));
         l1.host.seed(
                 LINEAGE1,
-                Seed.of(ClusterState.empty(), Command.EpochChange.first(E1, LINEAGE1, "x")));
+                SeedSnapshot.of(
+                        ClusterState.empty(), StateCommand.EpochChange.first(E1, LINEAGE1, "x")));
         l1.host.addMember(LINEAGE1, d1.member(true, 0));
-        assertThat(l1.host.members(LINEAGE1)).allMatch(Member::voter).hasSize(3);
-        write(l1, LINEAGE1, E1, new Command.PutMbr(Samples.mbr()));
+        assertThat(l1.host.members(LINEAGE1)).allMatch(RaftMember::voter).hasSize(3);
+        write(l1, LINEAGE1, E1, new StateCommand.PutMbr(Samples.mbr()));
         caughtUp(d1, l1, LINEAGE1);
 
         l2.kill();
         Files.move(l2.folder, base.resolve("lost"));
         l2.start(E1);
-        List<Member> members = new ArrayList<>(l1.host.members(LINEAGE1));
+        List<RaftMember> members = new ArrayList<>(l1.host.members(LINEAGE1));
         members.removeIf(m -> m.nodeId().equals("l2"));
         members.add(l2.member(true, 1));
-        l2.host.joinLineage(new LineageSpec(LINEAGE1, members));
+        l2.host.joinLineage(new RaftGroupSpec(LINEAGE1, members));
         l1.host.addMember(LINEAGE1, l2.member(true, 1));
         caughtUp(l2, l1, LINEAGE1);
         assertThat(l1.host.members(LINEAGE1))
                 .contains(l2.member(true, 1))
-                .allMatch(Member::voter)
+                .allMatch(RaftMember::voter)
                 .hasSize(3);
         d1.kill();
-        write(l1, LINEAGE1, E1, new Command.AuditNote("a", "l1 and l2 commit", ""));
+        write(l1, LINEAGE1, E1, new StateCommand.AuditNote("a", "l1 and l2 commit", ""));
         caughtUp(l2, l1, LINEAGE1);
     }
 
@@ -625,9 +650,9 @@ class RaftHostTest {
         Files.move(d1.folder, base.resolve("lost"));
         d1.start(E1);
         d1.host.joinLineage(
-                new LineageSpec(LINEAGE1, List.of(l1.member(true, 1), d1.member(false, 0))));
+                new RaftGroupSpec(LINEAGE1, List.of(l1.member(true, 1), d1.member(false, 0))));
         for (int i = 0; i < 40; i++) {
-            write(l1, LINEAGE1, E1, new Command.AuditNote("a", "for the lost one", "" + i));
+            write(l1, LINEAGE1, E1, new StateCommand.AuditNote("a", "for the lost one", "" + i));
             Thread.sleep(100);
         }
         assertThat(d1.host.leader(LINEAGE1)).as("nobody has spoken to the new one").isEmpty();
@@ -651,13 +676,13 @@ class RaftHostTest {
                     l1,
                     LINEAGE1,
                     E1,
-                    new Command.PutResource(Samples.client(i, "crit-" + i), Command.NEW));
+                    new StateCommand.PutResource(Samples.client(i, "crit-" + i), StateCommand.NEW));
         }
         caughtUp(d1, l1, LINEAGE1);
         ClusterState known = d1.state(LINEAGE1);
         long index = d1.host.appliedIndex(LINEAGE1);
         d1.kill();
-        write(l1, LINEAGE1, E1, new Command.AuditNote("ada", "more", ""));
+        write(l1, LINEAGE1, E1, new StateCommand.AuditNote("ada", "more", ""));
         l1.kill();
 
         d1.start(E1);
@@ -702,16 +727,18 @@ class RaftHostTest {
 
     private TestNode alone(RaftSettings settings) throws Exception {
         TestNode l1 = node("l1", Site.LOCAL, "127.10.11.44", settings);
-        l1.host.createLineage(new LineageSpec(LINEAGE1, List.of(l1.member(true, 1))));
+        l1.host.createLineage(new RaftGroupSpec(LINEAGE1, List.of(l1.member(true, 1))));
         l1.host.seed(
                 LINEAGE1,
-                Seed.of(ClusterState.empty(), Command.EpochChange.first(E1, LINEAGE1, "x")));
-        write(l1, LINEAGE1, E1, new Command.PutMbr(Samples.mbr()));
+                SeedSnapshot.of(
+                        ClusterState.empty(), StateCommand.EpochChange.first(E1, LINEAGE1, "x")));
+        write(l1, LINEAGE1, E1, new StateCommand.PutMbr(Samples.mbr()));
         return l1;
     }
 
-    private static Command client(int number) {
-        return new Command.PutResource(Samples.client(number, "crit-" + number), Command.NEW);
+    private static StateCommand client(int number) {
+        return new StateCommand.PutResource(
+                Samples.client(number, "crit-" + number), StateCommand.NEW);
     }
 
     /** An entry left out would make this member's state another one than the others'. */
@@ -722,7 +749,7 @@ class RaftHostTest {
         ClusterState before = l1.state(LINEAGE1);
         RaftServer.Division division = l1.host.division(LINEAGE1).orElseThrow();
         long term = division.getInfo().getCurrentTerm();
-        Entry sound = new Entry(UUID.randomUUID(), E1, 1, client(11));
+        CommandEntry sound = new CommandEntry(UUID.randomUUID(), E1, 1, client(11));
         division.getRaftLog()
                 .append(
                         List.of(
@@ -809,7 +836,7 @@ class RaftHostTest {
         for (int i : acknowledged) {
             assertThat(read.resource(Resource.Type.CLIENT, "crit-" + i)).isPresent();
         }
-        write(l1, LINEAGE1, E1, new Command.AuditNote("a", "goes on", ""));
+        write(l1, LINEAGE1, E1, new StateCommand.AuditNote("a", "goes on", ""));
         assertThat(l1.fatal).isEmpty();
     }
 
@@ -852,9 +879,10 @@ class RaftHostTest {
         d1.kill();
         long written = 0;
         for (int i = 0; i < 300; i++) {
-            Command.PutResource put =
-                    new Command.PutResource(Samples.client(10, "crit" + i), Command.ANY_VERSION);
-            written += new Entry(UUID.randomUUID(), E1, 1, put).toBytes().size();
+            StateCommand.PutResource put =
+                    new StateCommand.PutResource(
+                            Samples.client(10, "crit" + i), StateCommand.ANY_VERSION);
+            written += new CommandEntry(UUID.randomUUID(), E1, 1, put).toBytes().size();
             write(l1, LINEAGE1, E1, put);
         }
         long last = l1.host.lastIndex(LINEAGE1);
@@ -871,7 +899,7 @@ class RaftHostTest {
         caughtUp(d1, l1, LINEAGE1);
         assertThat(d1.state(LINEAGE1)).isEqualTo(l1.state(LINEAGE1));
         assertThat(firstIndex(d1)).as("d1 went on behind a snapshot").isGreaterThan(left + 1);
-        write(l1, LINEAGE1, E1, new Command.AuditNote("a", "goes on", ""));
+        write(l1, LINEAGE1, E1, new StateCommand.AuditNote("a", "goes on", ""));
         caughtUp(d1, l1, LINEAGE1);
         assertThat(l1.fatal).isEmpty();
         assertThat(d1.fatal).isEmpty();
@@ -886,11 +914,12 @@ class RaftHostTest {
     @Test
     void damagedFolderDoesNotStart() throws Exception {
         TestNode l1 = node("l1", Site.LOCAL, "127.10.11.44", SMALL_LOG);
-        LineageSpec spec = new LineageSpec(LINEAGE1, List.of(l1.member(true, 1)));
+        RaftGroupSpec spec = new RaftGroupSpec(LINEAGE1, List.of(l1.member(true, 1)));
         l1.host.createLineage(spec);
         l1.host.seed(
                 LINEAGE1,
-                Seed.of(ClusterState.empty(), Command.EpochChange.first(E1, LINEAGE1, "x")));
+                SeedSnapshot.of(
+                        ClusterState.empty(), StateCommand.EpochChange.first(E1, LINEAGE1, "x")));
         l1.kill();
         Path meta = l1.folder.resolve("raft/lineages/" + LINEAGE1 + "/current/raft-meta");
         byte[] kept = Files.readAllBytes(meta);
@@ -914,7 +943,7 @@ class RaftHostTest {
         Files.createDirectories(hollow);
         l1.start(E1);
         assertThat(l1.folder.resolve("raft/archive/" + LINEAGE2)).isDirectory();
-        l1.host.createLineage(new LineageSpec(LINEAGE2, List.of(l1.member(true, 1))));
+        l1.host.createLineage(new RaftGroupSpec(LINEAGE2, List.of(l1.member(true, 1))));
         l1.kill();
         l1.start(E1);
         eventually("the unused lineage elects", () -> l1.host.isLeader(LINEAGE2));

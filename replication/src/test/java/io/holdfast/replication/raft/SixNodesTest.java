@@ -2,13 +2,13 @@ package io.holdfast.replication.raft;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.holdfast.modeswitch.ChangeKind;
-import io.holdfast.replication.site.ProtectionWatch;
+import io.holdfast.modeswitch.EpochChangeKind;
+import io.holdfast.replication.site.SiteAckWaiter;
 import io.holdfast.replication.state.ClusterState;
-import io.holdfast.replication.state.Command;
+import io.holdfast.replication.state.LogTail;
 import io.holdfast.replication.state.Samples;
-import io.holdfast.replication.state.Seed;
-import io.holdfast.replication.state.Tail;
+import io.holdfast.replication.state.SeedSnapshot;
+import io.holdfast.replication.state.StateCommand;
 import io.holdfast.standard.Epoch;
 import io.holdfast.standard.Site;
 import java.io.IOException;
@@ -32,8 +32,8 @@ import org.junit.jupiter.api.io.TempDir;
 class SixNodesTest {
     private static final Epoch E1 = new Epoch(1, Site.LOCAL);
     private static final Epoch E2 = new Epoch(2, Site.DR);
-    private static final UUID LINEAGE1 = LineageSpec.idOf(TestNode.CLUSTER, E1);
-    private static final UUID LINEAGE2 = LineageSpec.idOf(TestNode.CLUSTER, E2);
+    private static final UUID LINEAGE1 = RaftGroupSpec.idOf(TestNode.CLUSTER, E1);
+    private static final UUID LINEAGE2 = RaftGroupSpec.idOf(TestNode.CLUSTER, E2);
     // Calmer than p2-small: six servers share the machine with other tests.
     private static final RaftSettings SETTINGS =
             new RaftSettings(
@@ -65,8 +65,8 @@ class SixNodesTest {
         }
     }
 
-    private static Written write(TestNode node, UUID lineage, Epoch epoch, Command command)
-            throws IOException {
+    private static CommittedWrite write(
+            TestNode node, UUID lineage, Epoch epoch, StateCommand command) throws IOException {
         return RaftHost.await(node.host.submit(lineage, epoch, command, UUID.randomUUID()));
     }
 
@@ -88,8 +88,8 @@ class SixNodesTest {
                     new TestNode("d" + i, Site.DR, base, "127.50.4." + (3 + i), SETTINGS, nodes)
                             .start(E1));
         }
-        LineageSpec spec =
-                new LineageSpec(
+        RaftGroupSpec spec =
+                new RaftGroupSpec(
                         LINEAGE1,
                         List.of(
                                 local.get(0).member(true, 2),
@@ -108,13 +108,14 @@ class SixNodesTest {
                 .host
                 .seed(
                         LINEAGE1,
-                        Seed.of(
+                        SeedSnapshot.of(
                                 ClusterState.empty(),
-                                Command.EpochChange.first(E1, LINEAGE1, "init")));
+                                StateCommand.EpochChange.first(E1, LINEAGE1, "init")));
         // leadership comes home by priority; then acknowledgements of two of three DR members count
         eventually("l1 leads", () -> local.get(0).host.isLeader(LINEAGE1));
-        ProtectionWatch watch = local.get(0).watch(LINEAGE1, E1, 2, dr);
-        Written written = write(local.get(0), LINEAGE1, E1, new Command.PutMbr(Samples.mbr()));
+        SiteAckWaiter watch = local.get(0).watch(LINEAGE1, E1, 2, dr);
+        CommittedWrite written =
+                write(local.get(0), LINEAGE1, E1, new StateCommand.PutMbr(Samples.mbr()));
         watch.whenProtected(written.index()).get(30, TimeUnit.SECONDS);
 
         // one voter lost: the others elect, and writes go on from anywhere
@@ -142,17 +143,17 @@ class SixNodesTest {
         // the site is lost, and one DR member with it: two of three are read, three go on
         local.get(1).kill();
         local.get(2).kill();
-        List<Tail> tails = new ArrayList<>();
+        List<LogTail> tails = new ArrayList<>();
         for (TestNode d : dr) {
             if (dr.get(0).ask(d).promise(E2, "failover").promise().equals(E2) && tails.size() < 2) {
                 tails.add(dr.get(0).ask(d).readNewestTail(E2));
             }
         }
-        Tail tail = Tail.newest(tails).orElseThrow();
+        LogTail tail = LogTail.newest(tails).orElseThrow();
         ClusterState seed = tail.materialize();
         assertThat(seed.job(Samples.id(20))).isPresent();
-        LineageSpec second =
-                new LineageSpec(
+        RaftGroupSpec second =
+                new RaftGroupSpec(
                         LINEAGE2,
                         List.of(
                                 dr.get(0).member(true, 2),
@@ -166,16 +167,16 @@ class SixNodesTest {
                 .host
                 .seed(
                         LINEAGE2,
-                        Seed.of(
+                        SeedSnapshot.of(
                                 seed,
                                 tail.fork(
                                         E2,
                                         LINEAGE2,
-                                        ChangeKind.FORCED,
+                                        EpochChangeKind.FORCED,
                                         "failover: site lost",
                                         "alice",
                                         0)));
-        Written atDr = write(dr.get(2), LINEAGE2, E2, Samples.opened(21));
+        CommittedWrite atDr = write(dr.get(2), LINEAGE2, E2, Samples.opened(21));
         assertThat(atDr.requireDone()).isZero();
         for (TestNode d : dr) {
             eventually(
@@ -189,9 +190,9 @@ class SixNodesTest {
         l1.start(E1);
         l1.handler.promise(E2, "fenced");
         l1.host.closeLineage(LINEAGE1);
-        List<Member> members = new ArrayList<>(second.members());
+        List<RaftMember> members = new ArrayList<>(second.members());
         members.add(l1.member(true, 0));
-        l1.host.joinLineage(new LineageSpec(LINEAGE2, members));
+        l1.host.joinLineage(new RaftGroupSpec(LINEAGE2, members));
         dr.get(1).host.addMember(LINEAGE2, l1.member(true, 0));
         eventually("l1 has joined", () -> l1.host.appliedIndex(LINEAGE2) >= atDr.index());
         assertThat(l1.state(LINEAGE2).epoch()).isEqualTo(E2);

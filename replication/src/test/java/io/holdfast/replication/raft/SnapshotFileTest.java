@@ -43,9 +43,9 @@ class SnapshotFileTest {
     @Test
     void lineageIdIsTheSameEverywhere() {
         UUID cluster = UUID.fromString("0190a000-0000-7000-8000-000000000001");
-        UUID first = LineageSpec.idOf(cluster, new Epoch(1, Site.LOCAL));
-        assertThat(first).isEqualTo(LineageSpec.idOf(cluster, new Epoch(1, Site.LOCAL)));
-        assertThat(first).isNotEqualTo(LineageSpec.idOf(cluster, new Epoch(1, Site.DR)));
+        UUID first = RaftGroupSpec.idOf(cluster, new Epoch(1, Site.LOCAL));
+        assertThat(first).isEqualTo(RaftGroupSpec.idOf(cluster, new Epoch(1, Site.LOCAL)));
+        assertThat(first).isNotEqualTo(RaftGroupSpec.idOf(cluster, new Epoch(1, Site.DR)));
         assertThat(first.version()).isEqualTo(5);
         assertThat(first.variant()).isEqualTo(2);
     }

@@ -1,12 +1,12 @@
 package io.holdfast.replication.raft;
 
-import io.holdfast.modeswitch.SiteAckBook;
+import io.holdfast.modeswitch.SiteAckTracker;
 import io.holdfast.replication.ship.ShipReport;
-import io.holdfast.replication.site.MachineReport;
+import io.holdfast.replication.site.HostHealthReport;
 import io.holdfast.replication.site.NodeStatus;
-import io.holdfast.replication.site.ProtectionWatch;
 import io.holdfast.replication.site.RaftSiteHandler;
 import io.holdfast.replication.site.SiteAckSender;
+import io.holdfast.replication.site.SiteAckWaiter;
 import io.holdfast.replication.site.SiteClient;
 import io.holdfast.replication.site.SiteService;
 import io.holdfast.replication.state.ClusterState;
@@ -141,7 +141,7 @@ final class TestNode implements AutoCloseable {
                                         0,
                                         "test",
                                         ShipReport.NONE,
-                                        MachineReport.NONE,
+                                        HostHealthReport.NONE,
                                         1));
         server =
                 GrpcServerHost.builder(tls)
@@ -156,7 +156,7 @@ final class TestNode implements AutoCloseable {
         return this;
     }
 
-    Member member(boolean voter, int priority) {
+    RaftMember member(boolean voter, int priority) {
         return host.self(voter, priority);
     }
 
@@ -168,14 +168,14 @@ final class TestNode implements AutoCloseable {
     }
 
     /** Counts the acknowledgements of these nodes from now on. */
-    ProtectionWatch watch(UUID lineage, Epoch epoch, int quorum, List<TestNode> members) {
-        SiteAckBook book =
-                new SiteAckBook(
+    SiteAckWaiter watch(UUID lineage, Epoch epoch, int quorum, List<TestNode> members) {
+        SiteAckTracker book =
+                new SiteAckTracker(
                         lineage,
                         epoch,
                         Set.copyOf(members.stream().map(m -> m.id).toList()),
                         quorum);
-        ProtectionWatch watch = new ProtectionWatch(book);
+        SiteAckWaiter watch = new SiteAckWaiter(book);
         handler.watch(Optional.of(watch));
         return watch;
     }

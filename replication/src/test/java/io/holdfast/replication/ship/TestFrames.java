@@ -1,11 +1,11 @@
 package io.holdfast.replication.ship;
 
 import io.holdfast.chunk.ChunkId;
+import io.holdfast.chunk.ChunkSealer;
 import io.holdfast.chunk.ClientKeys;
 import io.holdfast.chunk.Frame;
 import io.holdfast.chunk.PieceHeader;
 import io.holdfast.chunk.RecoveryKey;
-import io.holdfast.chunk.Sealer;
 import io.holdfast.standard.CatalogRecord;
 import io.holdfast.standard.Chunking;
 import io.holdfast.standard.PolicyResource;
@@ -49,7 +49,7 @@ public final class TestFrames {
     public static byte[] data(long seed, int length) {
         byte[] plain = new byte[length];
         new SplittableRandom(seed).nextBytes(plain);
-        try (Sealer sealer = new Sealer(KEYS)) {
+        try (ChunkSealer sealer = new ChunkSealer(KEYS)) {
             return sealer.data(plain, 0, length).frame();
         }
     }
@@ -114,8 +114,8 @@ public final class TestFrames {
             Map<String, String> optional) {
         List<ChunkId> children = frames.stream().map(TestFrames::id).toList();
         byte[] plain = ("node " + seed).getBytes(java.nio.charset.StandardCharsets.UTF_8);
-        Sealer.Sealed node;
-        try (Sealer sealer = new Sealer(KEYS)) {
+        ChunkSealer.Sealed node;
+        try (ChunkSealer sealer = new ChunkSealer(KEYS)) {
             node = sealer.node(plain, children);
         }
         byte[] header =

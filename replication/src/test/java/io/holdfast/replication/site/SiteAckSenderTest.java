@@ -9,8 +9,8 @@ import io.grpc.Metadata;
 import io.grpc.MethodDescriptor;
 import io.grpc.Status;
 import io.holdfast.replication.state.ClusterState;
-import io.holdfast.replication.state.Command;
-import io.holdfast.replication.state.Entry;
+import io.holdfast.replication.state.CommandEntry;
+import io.holdfast.replication.state.StateCommand;
 import io.holdfast.standard.Epoch;
 import java.util.Optional;
 import java.util.UUID;
@@ -88,11 +88,11 @@ class SiteAckSenderTest {
         ClusterState state =
                 ClusterState.empty()
                         .apply(
-                                new Entry(
+                                new CommandEntry(
                                         UUID.randomUUID(),
                                         E1,
                                         1,
-                                        Command.EpochChange.first(E1, lineage, "init")),
+                                        StateCommand.EpochChange.first(E1, lineage, "init")),
                                 1)
                         .state();
         assertThat(state.epoch()).isEqualTo(E1);

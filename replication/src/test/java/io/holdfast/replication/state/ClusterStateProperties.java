@@ -2,7 +2,7 @@ package io.holdfast.replication.state;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.holdfast.modeswitch.ChangeKind;
+import io.holdfast.modeswitch.EpochChangeKind;
 import io.holdfast.standard.Epoch;
 import io.holdfast.standard.Resource;
 import io.holdfast.standard.Site;
@@ -23,14 +23,14 @@ class ClusterStateProperties {
     void snapshotAtAnyPointAndReplayGiveTheSameState() {
         for (long seed = 1; seed <= 40; seed++) {
             Random random = new Random(seed);
-            List<Entry> log = history(random, 120);
+            List<CommandEntry> log = history(random, 120);
             ClusterState straight = ClusterState.empty();
             ClusterState reloaded = ClusterState.empty();
             for (int i = 0; i < log.size(); i++) {
-                Entry entry = Entry.parse(log.get(i).toBytes());
+                CommandEntry entry = CommandEntry.parse(log.get(i).toBytes());
                 assertThat(entry).as("seed %d entry %d", seed, i).isEqualTo(log.get(i));
-                Applied a = straight.apply(entry, i);
-                Applied b = reloaded.apply(entry, i);
+                ApplyResult a = straight.apply(entry, i);
+                ApplyResult b = reloaded.apply(entry, i);
                 assertThat(b.reply()).as("seed %d entry %d", seed, i).isEqualTo(a.reply());
                 assertThat(b.firstIndex()).isEqualTo(a.firstIndex());
                 straight = a.state();
@@ -47,7 +47,7 @@ class ClusterStateProperties {
     void repeatingEntriesChangesNothing() {
         for (long seed = 1; seed <= 40; seed++) {
             Random random = new Random(seed);
-            List<Entry> log = history(random, 100);
+            List<CommandEntry> log = history(random, 100);
             ClusterState once = ClusterState.empty();
             ClusterState often = ClusterState.empty();
             long index = 0;
@@ -69,7 +69,7 @@ class ClusterStateProperties {
         for (long seed = 1; seed <= 20; seed++) {
             ClusterState state = ClusterState.empty();
             long index = 0;
-            for (Entry entry : history(new Random(seed), 150)) {
+            for (CommandEntry entry : history(new Random(seed), 150)) {
                 state = state.apply(entry, index++).state();
                 assertListed(state);
             }
@@ -96,7 +96,7 @@ class ClusterStateProperties {
             Random random = new Random(seed);
             ClusterState state = ClusterState.empty();
             long index = 0;
-            for (Entry entry : history(random, 150)) {
+            for (CommandEntry entry : history(random, 150)) {
                 ClusterState next = state.apply(entry, index++).state();
                 assertThat(next.epoch().compareTo(state.epoch()))
                         .as("seed %d", seed)
@@ -115,9 +115,9 @@ class ClusterStateProperties {
         for (long seed = 1; seed <= 60; seed++) {
             ClusterState state = ClusterState.empty();
             long index = 0;
-            for (Entry entry : history(new Random(seed), 250)) {
+            for (CommandEntry entry : history(new Random(seed), 250)) {
                 ClusterState next = state.apply(entry, index++).state();
-                for (Expiry expiry : next.expiries()) {
+                for (ExpiredPiece expiry : next.expiries()) {
                     if (!state.expiry(expiry.piece()).equals(Optional.of(expiry))) {
                         expired++;
                         expiry.onlyAt()
@@ -139,25 +139,25 @@ class ClusterStateProperties {
         assertThat(held).isGreaterThan(60);
     }
 
-    private static List<Entry> history(Random random, int length) {
-        List<Entry> log = new ArrayList<>();
+    private static List<CommandEntry> history(Random random, int length) {
+        List<CommandEntry> log = new ArrayList<>();
         Epoch epoch = Samples.FIRST;
         log.add(
-                new Entry(
+                new CommandEntry(
                         uuid(random),
                         epoch,
                         1,
-                        Command.EpochChange.first(epoch, Samples.LINEAGE, "init")));
+                        StateCommand.EpochChange.first(epoch, Samples.LINEAGE, "init")));
         for (int i = 1; i < length; i++) {
             long n = 20 + random.nextInt(8);
-            Command command =
+            StateCommand command =
                     switch (random.nextInt(16)) {
-                        case 0 -> new Command.PutMbr(Samples.mbr());
+                        case 0 -> new StateCommand.PutMbr(Samples.mbr());
                         case 1, 2 ->
-                                new Command.PutResource(
+                                new StateCommand.PutResource(
                                         Samples.client(n, "c" + random.nextInt(4)),
                                         random.nextInt(4) - 1);
-                        case 3 -> new Command.DeleteResource(Samples.id(n), -1);
+                        case 3 -> new StateCommand.DeleteResource(Samples.id(n), -1);
                         case 4, 5 ->
                                 random.nextInt(4) == 0
                                         ? Samples.continuing(n, 20 + random.nextInt(8))
@@ -166,8 +166,10 @@ class ClusterStateProperties {
                                 random.nextInt(4) == 0
                                         ? Samples.checkpointed(n)
                                         : Samples.completed(n);
-                        case 8 -> new Command.ProtectedMark(Samples.id(n));
-                        case 9 -> new Command.PieceRecovered(Samples.recovered(n), Samples.LINEAGE);
+                        case 8 -> new StateCommand.ProtectedMark(Samples.id(n));
+                        case 9 ->
+                                new StateCommand.PieceRecovered(
+                                        Samples.recovered(n), Samples.LINEAGE);
                         case 11 ->
                                 switch (random.nextInt(3)) {
                                     case 0 -> Samples.expireAt(n, Site.LOCAL);
@@ -178,23 +180,23 @@ class ClusterStateProperties {
                                 switch (random.nextInt(4)) {
                                     case 0 -> Samples.hold(70 + random.nextInt(4), n + 1000);
                                     case 1 ->
-                                            new Command.HoldRelease(
+                                            new StateCommand.HoldRelease(
                                                     Samples.id(70 + random.nextInt(4)), "o", "r");
                                     case 2 ->
-                                            new Command.EndLater(
+                                            new StateCommand.EndLater(
                                                     Samples.expire(n).pieces(),
                                                     Optional.empty(),
                                                     i,
                                                     "o",
                                                     "r");
                                     default ->
-                                            new Command.TakeBack(
+                                            new StateCommand.TakeBack(
                                                     List.of(Samples.id(n + 1000)), "o", "r");
                                 };
                         case 13 ->
                                 random.nextBoolean()
                                         ? Samples.gcBegin(80 + random.nextInt(4))
-                                        : new Command.GcEnd(
+                                        : new StateCommand.GcEnd(
                                                 Samples.id(80 + random.nextInt(4)),
                                                 "DONE",
                                                 List.of("r"),
@@ -203,28 +205,28 @@ class ClusterStateProperties {
                         case 14 ->
                                 switch (random.nextInt(3)) {
                                     case 0 ->
-                                            new Command.ExpirySettled(
+                                            new StateCommand.ExpirySettled(
                                                     List.of(Samples.id(n + 1000)));
-                                    case 1 -> new Command.AbandonSite(Site.DR, "o", "r");
+                                    case 1 -> new StateCommand.AbandonSite(Site.DR, "o", "r");
                                     default ->
-                                            new Command.ReplStateChange(
-                                                    new ReplState(
+                                            new StateCommand.ReplStateChange(
+                                                    new ReplicationStatus(
                                                             random.nextBoolean()
-                                                                    ? ReplState.Mode.SYNC
-                                                                    : ReplState.Mode.ASYNC,
+                                                                    ? ReplicationStatus.Mode.SYNC
+                                                                    : ReplicationStatus.Mode.ASYNC,
                                                             i,
                                                             i));
                                 };
                         case 10 ->
                                 random.nextBoolean()
-                                        ? new Command.SwitchPrepare(Site.DR, "r", "o", 0)
-                                        : new Command.SwitchAbort("r");
+                                        ? new StateCommand.SwitchPrepare(Site.DR, "r", "o", 0)
+                                        : new StateCommand.SwitchAbort("r");
                         default -> {
                             if (random.nextInt(4) == 0) {
                                 epoch =
                                         epoch.successor(
                                                 random.nextBoolean() ? Site.DR : Site.LOCAL);
-                                yield new Command.EpochChange(
+                                yield new StateCommand.EpochChange(
                                         epoch,
                                         // The same lineage takes it; another only when drained.
                                         random.nextInt(4) == 0
@@ -234,15 +236,15 @@ class ClusterStateProperties {
                                         0,
                                         0,
                                         com.google.protobuf.ByteString.EMPTY,
-                                        ChangeKind.PLANNED,
+                                        EpochChangeKind.PLANNED,
                                         "r",
                                         "o");
                             }
-                            yield new Command.AuditNote("a", "b", "c");
+                            yield new StateCommand.AuditNote("a", "b", "c");
                         }
                     };
             Epoch proposer = random.nextInt(10) == 0 ? Samples.FIRST : epoch;
-            log.add(new Entry(uuid(random), proposer, 10L * i, command));
+            log.add(new CommandEntry(uuid(random), proposer, 10L * i, command));
         }
         return log;
     }

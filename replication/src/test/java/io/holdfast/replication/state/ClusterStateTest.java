@@ -13,8 +13,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import com.google.protobuf.ByteString;
 import io.holdfast.modeswitch.AckPolicy;
-import io.holdfast.modeswitch.ChangeKind;
-import io.holdfast.modeswitch.Profile;
+import io.holdfast.modeswitch.EpochChangeKind;
+import io.holdfast.modeswitch.FailoverProfile;
 import io.holdfast.standard.Endpoint;
 import io.holdfast.standard.Epoch;
 import io.holdfast.standard.ReplicationResource;
@@ -35,33 +35,33 @@ class ClusterStateTest {
 
     @BeforeEach
     void begin() {
-        done(Command.EpochChange.first(FIRST, LINEAGE, "init"));
-        done(new Command.PutMbr(mbr()));
+        done(StateCommand.EpochChange.first(FIRST, LINEAGE, "init"));
+        done(new StateCommand.PutMbr(mbr()));
     }
 
-    private Reply apply(Command command) {
+    private CommandReply apply(StateCommand command) {
         return apply(UUID.randomUUID(), epoch, command).reply();
     }
 
-    private Applied apply(UUID operation, Epoch proposer, Command command) {
+    private ApplyResult apply(UUID operation, Epoch proposer, StateCommand command) {
         index++;
-        Applied applied =
-                state.apply(new Entry(operation, proposer, 1_000 * index, command), index);
+        ApplyResult applied =
+                state.apply(new CommandEntry(operation, proposer, 1_000 * index, command), index);
         state = applied.state();
         return applied;
     }
 
-    private long done(Command command) {
-        Reply reply = apply(command);
-        assertThat(reply).isInstanceOf(Reply.Done.class);
-        return ((Reply.Done) reply).version();
+    private long done(StateCommand command) {
+        CommandReply reply = apply(command);
+        assertThat(reply).isInstanceOf(CommandReply.Done.class);
+        return ((CommandReply.Done) reply).version();
     }
 
-    private void refused(Command command, Reply.Code code) {
+    private void refused(StateCommand command, CommandReply.Code code) {
         ClusterState before = state;
-        Reply reply = apply(command);
-        assertThat(reply).isInstanceOf(Reply.Refused.class);
-        Reply.Refused refused = (Reply.Refused) reply;
+        CommandReply reply = apply(command);
+        assertThat(reply).isInstanceOf(CommandReply.Refused.class);
+        CommandReply.Refused refused = (CommandReply.Refused) reply;
         assertThat(refused.code()).as(refused.message()).isEqualTo(code);
         assertThat(refused.message()).isNotBlank();
         assertThat(refused.next()).isNotBlank();
@@ -72,7 +72,7 @@ class ClusterStateTest {
     @Test
     void mbrTakesTheStatesEpochAndLineage() {
         assertThat(state.mbr()).contains(mbr());
-        done(new Command.PutMbr(mbr().with(new Epoch(9, Site.DR), id(77))));
+        done(new StateCommand.PutMbr(mbr().with(new Epoch(9, Site.DR), id(77))));
         assertThat(state.mbr().orElseThrow().epoch()).isEqualTo(FIRST);
         assertThat(state.mbr().orElseThrow().lineage()).isEqualTo(LINEAGE);
     }
@@ -80,13 +80,13 @@ class ClusterStateTest {
     @Test
     void resourcesOfATypeAreThatTypesByName() {
         for (int i : new int[] {3, 1, 2}) {
-            done(new Command.PutResource(client(10 + i, "crit-" + i), Command.NEW));
+            done(new StateCommand.PutResource(client(10 + i, "crit-" + i), StateCommand.NEW));
         }
         assertThat(state.resources(Resource.Type.CLIENT))
                 .extracting(r -> r.resource().name())
                 .containsExactly("crit-1", "crit-2", "crit-3");
-        done(new Command.PutResource(client(11, "zero"), Command.ANY_VERSION));
-        done(new Command.DeleteResource(id(12), Command.ANY_VERSION));
+        done(new StateCommand.PutResource(client(11, "zero"), StateCommand.ANY_VERSION));
+        done(new StateCommand.DeleteResource(id(12), StateCommand.ANY_VERSION));
         for (ClusterState same : new ClusterState[] {state, ClusterState.parse(state.toBytes())}) {
             assertThat(same.resources(Resource.Type.CLIENT))
                     .extracting(r -> r.resource().name())
@@ -98,16 +98,16 @@ class ClusterStateTest {
     /** The resolver's table must never be older than the addresses, nor be made for every write. */
     @Test
     void theAddressesAreThoseOfTheState() {
-        done(new Command.PutResource(row(10), Command.NEW));
+        done(new StateCommand.PutResource(row(10), StateCommand.NEW));
         var one = state.addresses();
         assertThat(one.rows()).hasSize(1);
-        done(new Command.AuditNote("ada", "looked", ""));
+        done(new StateCommand.AuditNote("ada", "looked", ""));
         assertThat(state.addresses()).isSameAs(one);
         ClusterState before = state;
-        done(new Command.PutResource(row(11), Command.NEW));
+        done(new StateCommand.PutResource(row(11), StateCommand.NEW));
         assertThat(state.addresses().rows()).hasSize(2);
         assertThat(before.addresses()).isSameAs(one);
-        done(new Command.DeleteResource(id(10), Command.ANY_VERSION));
+        done(new StateCommand.DeleteResource(id(10), StateCommand.ANY_VERSION));
         assertThat(state.addresses().rows())
                 .extracting(r -> r.local().toString())
                 .containsExactly("10.10.11.11:7000");
@@ -118,7 +118,7 @@ class ClusterStateTest {
     @Test
     @Tag("slow")
     void piecesThatStayUnprotectedHoldNoLaterJob() {
-        done(new Command.DeedsNoted("l1", List.of(), false));
+        done(new StateCommand.DeedsNoted("l1", List.of(), false));
         for (int job = 100; job < ClusterState.MAX_JOBS + 1_000; job++) {
             done(opened(job));
             done(job < 200 ? completed(job) : failed(job));
@@ -155,7 +155,7 @@ class ClusterStateTest {
         assertThat(state.backedMicros(client)).as("still open").isEmpty();
         done(completed(20));
         assertThat(state.backedMicros(client)).contains(began);
-        done(new Command.ProtectedMark(id(20)));
+        done(new StateCommand.ProtectedMark(id(20)));
         for (int i = 0; i < ClusterState.MAX_JOBS; i++) {
             done(opened(1_000 + i));
             done(failed(1_000 + i));
@@ -179,8 +179,8 @@ class ClusterStateTest {
                 .isEqualTo(state.backedMicros(client));
     }
 
-    private static Command.JobEnded failed(long job) {
-        return new Command.JobEnded(
+    private static StateCommand.JobEnded failed(long job) {
+        return new StateCommand.JobEnded(
                 id(job),
                 JobState.FAILED,
                 Optional.empty(),
@@ -198,13 +198,19 @@ class ClusterStateTest {
 
     @Test
     void resourceIsWrittenWithItsVersion() {
-        assertThat(done(new Command.PutResource(client(10, "crit"), Command.NEW))).isEqualTo(1);
+        assertThat(done(new StateCommand.PutResource(client(10, "crit"), StateCommand.NEW)))
+                .isEqualTo(1);
         refused(
-                new Command.PutResource(client(10, "crit"), Command.NEW),
-                Reply.Code.VERSION_MISMATCH);
-        refused(new Command.PutResource(client(10, "crit"), 7), Reply.Code.VERSION_MISMATCH);
-        assertThat(done(new Command.PutResource(client(10, "renamed"), 1))).isEqualTo(2);
-        assertThat(done(new Command.PutResource(client(10, "again"), Command.ANY_VERSION)))
+                new StateCommand.PutResource(client(10, "crit"), StateCommand.NEW),
+                CommandReply.Code.VERSION_MISMATCH);
+        refused(
+                new StateCommand.PutResource(client(10, "crit"), 7),
+                CommandReply.Code.VERSION_MISMATCH);
+        assertThat(done(new StateCommand.PutResource(client(10, "renamed"), 1))).isEqualTo(2);
+        assertThat(
+                        done(
+                                new StateCommand.PutResource(
+                                        client(10, "again"), StateCommand.ANY_VERSION)))
                 .isEqualTo(3);
         assertThat(state.resource(Resource.Type.CLIENT, "renamed")).isEmpty();
         assertThat(state.resource(Resource.Type.CLIENT, "again").orElseThrow().version())
@@ -213,8 +219,10 @@ class ClusterStateTest {
 
     @Test
     void nameIsUniqueWithinItsType() {
-        done(new Command.PutResource(client(10, "crit"), Command.NEW));
-        refused(new Command.PutResource(client(11, "crit"), Command.NEW), Reply.Code.NAME_TAKEN);
+        done(new StateCommand.PutResource(client(10, "crit"), StateCommand.NEW));
+        refused(
+                new StateCommand.PutResource(client(11, "crit"), StateCommand.NEW),
+                CommandReply.Code.NAME_TAKEN);
         Resource group =
                 new Resource(
                         id(12),
@@ -225,9 +233,9 @@ class ClusterStateTest {
                         Map.of(),
                         Optional.empty(),
                         Map.of());
-        done(new Command.PutResource(group, Command.NEW));
+        done(new StateCommand.PutResource(group, StateCommand.NEW));
         refused(
-                new Command.PutResource(
+                new StateCommand.PutResource(
                         new Resource(
                                 id(12),
                                 "",
@@ -237,34 +245,37 @@ class ClusterStateTest {
                                 Map.of(),
                                 Optional.empty(),
                                 Map.of()),
-                        Command.ANY_VERSION),
-                Reply.Code.CONFLICT);
-        refused(new Command.DeleteResource(id(10), 9), Reply.Code.VERSION_MISMATCH);
-        done(new Command.DeleteResource(id(10), 1));
-        refused(new Command.DeleteResource(id(10), 1), Reply.Code.NOT_FOUND);
-        done(new Command.PutResource(client(11, "crit"), Command.NEW));
+                        StateCommand.ANY_VERSION),
+                CommandReply.Code.CONFLICT);
+        refused(new StateCommand.DeleteResource(id(10), 9), CommandReply.Code.VERSION_MISMATCH);
+        done(new StateCommand.DeleteResource(id(10), 1));
+        refused(new StateCommand.DeleteResource(id(10), 1), CommandReply.Code.NOT_FOUND);
+        done(new StateCommand.PutResource(client(11, "crit"), StateCommand.NEW));
     }
 
     @Test
     void repeatedOperationGetsItsFirstReply() {
         UUID operation = id(500);
-        Command put = new Command.PutResource(client(10, "crit"), Command.NEW);
-        Applied first = apply(operation, epoch, put);
-        done(new Command.PutResource(client(10, "crit"), 1));
-        Applied second = apply(operation, epoch, put);
+        StateCommand put = new StateCommand.PutResource(client(10, "crit"), StateCommand.NEW);
+        ApplyResult first = apply(operation, epoch, put);
+        done(new StateCommand.PutResource(client(10, "crit"), 1));
+        ApplyResult second = apply(operation, epoch, put);
         assertThat(second.reply()).isEqualTo(first.reply());
         assertThat(second.firstIndex()).isEqualTo(first.firstIndex()).isLessThan(index);
         assertThat(state.resource(id(10)).orElseThrow().version()).isEqualTo(2);
-        Applied stale =
-                apply(id(501), new Epoch(1, Site.LOCAL), new Command.DeleteResource(id(404), -1));
+        ApplyResult stale =
+                apply(
+                        id(501),
+                        new Epoch(1, Site.LOCAL),
+                        new StateCommand.DeleteResource(id(404), -1));
         assertThat(apply(id(501), epoch, put).reply()).isEqualTo(stale.reply());
     }
 
     @Test
     void operationIsForgottenAfterADistance() {
-        apply(id(500), epoch, new Command.PutResource(client(10, "crit"), Command.NEW));
+        apply(id(500), epoch, new StateCommand.PutResource(client(10, "crit"), StateCommand.NEW));
         index += ClusterState.REMEMBERED_DISTANCE;
-        done(new Command.AuditNote("a", "b", ""));
+        done(new StateCommand.AuditNote("a", "b", ""));
         assertThat(state.sections().journal.operations.get(id(500))).isEmpty();
         assertThat(state.sections().journal.operations.size())
                 .isEqualTo(state.sections().journal.operationOrder.size())
@@ -274,17 +285,17 @@ class ClusterStateTest {
     @Test
     void proposerOfAnotherEpochIsRefused() {
         epoch = SECOND;
-        refused(new Command.AuditNote("a", "b", ""), Reply.Code.FUTURE_EPOCH);
+        refused(new StateCommand.AuditNote("a", "b", ""), CommandReply.Code.FUTURE_EPOCH);
         epoch = FIRST;
-        done(new Command.SwitchPrepare(Site.DR, "r", "o", 0));
+        done(new StateCommand.SwitchPrepare(Site.DR, "r", "o", 0));
         done(switchover(SECOND, id(3)));
-        refused(new Command.AuditNote("a", "b", ""), Reply.Code.STALE_EPOCH);
+        refused(new StateCommand.AuditNote("a", "b", ""), CommandReply.Code.STALE_EPOCH);
         refused(
-                Command.EpochChange.first(new Epoch(5, Site.DR), id(9), "x"),
-                Reply.Code.STALE_EPOCH);
+                StateCommand.EpochChange.first(new Epoch(5, Site.DR), id(9), "x"),
+                CommandReply.Code.STALE_EPOCH);
         epoch = SECOND;
-        refused(Command.EpochChange.first(SECOND, id(9), "x"), Reply.Code.STALE_EPOCH);
-        done(new Command.AuditNote("a", "b", ""));
+        refused(StateCommand.EpochChange.first(SECOND, id(9), "x"), CommandReply.Code.STALE_EPOCH);
+        done(new StateCommand.AuditNote("a", "b", ""));
         assertThat(state.mbr().orElseThrow().epoch()).isEqualTo(SECOND);
         assertThat(state.mbr().orElseThrow().lineage()).isEqualTo(id(3));
         assertThat(state.epochs()).hasSize(2);
@@ -292,16 +303,16 @@ class ClusterStateTest {
 
     @Test
     void jobGoesFromOpenToProtected() {
-        refused(new Command.ProtectedMark(id(20)), Reply.Code.NOT_FOUND);
+        refused(new StateCommand.ProtectedMark(id(20)), CommandReply.Code.NOT_FOUND);
         done(opened(20));
-        refused(opened(20), Reply.Code.CONFLICT);
+        refused(opened(20), CommandReply.Code.CONFLICT);
         assertThat(state.openJobs()).hasSize(1);
-        refused(new Command.ProtectedMark(id(20)), Reply.Code.CONFLICT);
+        refused(new StateCommand.ProtectedMark(id(20)), CommandReply.Code.CONFLICT);
         done(completed(20));
         done(completed(20));
         assertThat(state.unprotectedPieces()).hasSize(1);
         refused(
-                new Command.JobEnded(
+                new StateCommand.JobEnded(
                         id(20),
                         JobState.FAILED,
                         Optional.empty(),
@@ -309,9 +320,9 @@ class ClusterStateTest {
                         JobTotals.NONE,
                         "x",
                         Optional.empty()),
-                Reply.Code.CONFLICT);
-        done(new Command.ProtectedMark(id(20)));
-        done(new Command.ProtectedMark(id(20)));
+                CommandReply.Code.CONFLICT);
+        done(new StateCommand.ProtectedMark(id(20)));
+        done(new StateCommand.ProtectedMark(id(20)));
         JobRecord job = state.job(id(20)).orElseThrow();
         assertThat(job.isProtected()).isTrue();
         assertThat(job.epoch()).isEqualTo(FIRST);
@@ -322,11 +333,13 @@ class ClusterStateTest {
     @Test
     void drainingOpensNoJob() {
         done(opened(20));
-        refused(new Command.SwitchPrepare(Site.LOCAL, "x", "alice", 0), Reply.Code.CONFLICT);
-        done(new Command.SwitchPrepare(Site.DR, "maintenance", "alice", 0));
-        refused(opened(21), Reply.Code.DRAINING);
+        refused(
+                new StateCommand.SwitchPrepare(Site.LOCAL, "x", "alice", 0),
+                CommandReply.Code.CONFLICT);
+        done(new StateCommand.SwitchPrepare(Site.DR, "maintenance", "alice", 0));
+        refused(opened(21), CommandReply.Code.DRAINING);
         done(completed(20));
-        done(new Command.SwitchAbort("timeout"));
+        done(new StateCommand.SwitchAbort("timeout"));
         assertThat(state.draining()).isEmpty();
         done(opened(21));
         assertThat(state.audit())
@@ -337,18 +350,18 @@ class ClusterStateTest {
     @Test
     void aCheckpointedBackupIsGoneOnWithOnce() {
         done(opened(20));
-        refused(Samples.continuing(30, 20), Reply.Code.CONFLICT);
-        done(new Command.SwitchPrepare(Site.DR, "maintenance", "alice", 1_000));
+        refused(Samples.continuing(30, 20), CommandReply.Code.CONFLICT);
+        done(new StateCommand.SwitchPrepare(Site.DR, "maintenance", "alice", 1_000));
         assertThat(state.draining().orElseThrow().limitMillis()).isEqualTo(1_000);
         done(Samples.checkpointed(20));
         assertThat(state.openJobs()).isEmpty();
         assertThat(state.atRisk()).as("it made nothing that could be lost").isEmpty();
-        refused(Samples.continuing(30, 20), Reply.Code.DRAINING);
-        done(new Command.SwitchAbort("timeout"));
+        refused(Samples.continuing(30, 20), CommandReply.Code.DRAINING);
+        done(new StateCommand.SwitchAbort("timeout"));
         assertThat(state.job(id(20)).orElseThrow().awaitsSuccessor()).isTrue();
-        refused(Samples.continuing(30, 19), Reply.Code.NOT_FOUND);
+        refused(Samples.continuing(30, 19), CommandReply.Code.NOT_FOUND);
         done(Samples.continuing(30, 20));
-        refused(Samples.continuing(31, 20), Reply.Code.CONFLICT);
+        refused(Samples.continuing(31, 20), CommandReply.Code.CONFLICT);
         assertThat(state.job(id(31))).isEmpty();
         JobRecord before = state.job(id(20)).orElseThrow();
         assertThat(before.awaitsSuccessor()).isFalse();
@@ -363,7 +376,7 @@ class ClusterStateTest {
     @Test
     void aPlannedMoveTakesCheckpointsAlong() {
         done(opened(20));
-        done(new Command.SwitchPrepare(Site.DR, "maintenance", "alice", 0));
+        done(new StateCommand.SwitchPrepare(Site.DR, "maintenance", "alice", 0));
         done(Samples.checkpointed(20));
         done(switchover(SECOND, id(3)));
         plant(state, SECOND, id(3));
@@ -377,7 +390,7 @@ class ClusterStateTest {
     void forcedForkFillsTheLossLedgerAndCancelsOpenJobs() {
         done(opened(20));
         done(completed(20));
-        done(new Command.ProtectedMark(id(20)));
+        done(new StateCommand.ProtectedMark(id(20)));
         done(opened(21));
         done(completed(21));
         done(opened(22));
@@ -387,22 +400,22 @@ class ClusterStateTest {
         assertThat(state.epoch()).isEqualTo(SECOND);
         assertThat(state.lossLedger())
                 .containsExactly(
-                        new LossEntry(id(21), JobState.COMPLETE_WITH_WARNINGS),
-                        new LossEntry(id(22), JobState.OPEN));
+                        new PossiblyLostJob(id(21), JobState.COMPLETE_WITH_WARNINGS),
+                        new PossiblyLostJob(id(22), JobState.OPEN));
         assertThat(state.job(id(22)).orElseThrow().state()).isEqualTo(JobState.CANCELLED);
-        assertThat(state.repl().mode()).isEqualTo(ReplState.Mode.ASYNC);
+        assertThat(state.repl().mode()).isEqualTo(ReplicationStatus.Mode.ASYNC);
         assertThat(state.mbr().orElseThrow().activeSite()).isEqualTo(Site.DR);
 
         // the lost site returns: 22 was completed there, 23 was never heard of
         epoch = SECOND;
-        assertThat(done(new Command.PieceRecovered(recovered(22), LINEAGE))).isEqualTo(1);
-        assertThat(done(new Command.PieceRecovered(recovered(23), LINEAGE))).isEqualTo(1);
-        assertThat(done(new Command.PieceRecovered(recovered(23), LINEAGE))).isZero();
+        assertThat(done(new StateCommand.PieceRecovered(recovered(22), LINEAGE))).isEqualTo(1);
+        assertThat(done(new StateCommand.PieceRecovered(recovered(23), LINEAGE))).isEqualTo(1);
+        assertThat(done(new StateCommand.PieceRecovered(recovered(23), LINEAGE))).isZero();
         assertThat(state.job(id(22)).orElseThrow().recovered()).isTrue();
         assertThat(state.job(id(22)).orElseThrow().isUnprotectedPiece()).isTrue();
         JobRecord other = recovered(21);
         refused(
-                new Command.PieceRecovered(
+                new StateCommand.PieceRecovered(
                         new JobRecord(
                                 other.job(),
                                 other.kind(),
@@ -423,16 +436,16 @@ class ClusterStateTest {
                                 Optional.empty(),
                                 Optional.empty()),
                         LINEAGE),
-                Reply.Code.CONFLICT);
+                CommandReply.Code.CONFLICT);
     }
 
     @Test
     void theEndOfARestoreEntersTheAuditLogWithoutItsMessage() {
-        done(new Command.DeedsNoted("l1", List.of(), false));
-        Command.JobOpened like = Samples.opened(30);
-        done(new Command.JobOpened(like.job(), "restore", like.client(), ""));
+        done(new StateCommand.DeedsNoted("l1", List.of(), false));
+        StateCommand.JobOpened like = Samples.opened(30);
+        done(new StateCommand.JobOpened(like.job(), "restore", like.client(), ""));
         done(
-                new Command.JobEnded(
+                new StateCommand.JobEnded(
                         like.job().id(),
                         JobState.FAILED,
                         Optional.empty(),
@@ -451,36 +464,36 @@ class ClusterStateTest {
         epoch = newEpoch;
         index = 0;
         ByteString bytes = old.toBytes();
-        refused(new Command.AuditNote("a", "b", ""), Reply.Code.NOT_SEEDED);
-        done(new Command.SeedBegin(id(5), bytes.size(), old.hash()));
+        refused(new StateCommand.AuditNote("a", "b", ""), CommandReply.Code.NOT_SEEDED);
+        done(new StateCommand.SeedBegin(id(5), bytes.size(), old.hash()));
         int cut = bytes.size() / 2;
-        refused(new Command.SeedChunk(id(6), 0, bytes), Reply.Code.CONFLICT);
-        refused(new Command.SeedChunk(id(5), 1, bytes), Reply.Code.CORRUPT);
-        done(new Command.SeedChunk(id(5), 0, bytes.substring(0, cut)));
-        done(new Command.SeedChunk(id(5), 0, bytes.substring(0, cut)));
+        refused(new StateCommand.SeedChunk(id(6), 0, bytes), CommandReply.Code.CONFLICT);
+        refused(new StateCommand.SeedChunk(id(5), 1, bytes), CommandReply.Code.CORRUPT);
+        done(new StateCommand.SeedChunk(id(5), 0, bytes.substring(0, cut)));
+        done(new StateCommand.SeedChunk(id(5), 0, bytes.substring(0, cut)));
         state = ClusterState.parse(state.toBytes());
         assertThat(state.isSeeded()).isFalse();
-        done(new Command.SeedChunk(id(5), 1, bytes.substring(cut)));
-        Entry end =
-                new Entry(
+        done(new StateCommand.SeedChunk(id(5), 1, bytes.substring(cut)));
+        CommandEntry end =
+                new CommandEntry(
                         id(99),
                         newEpoch,
                         1_000 * index,
-                        new Command.SeedEnd(
+                        new StateCommand.SeedEnd(
                                 id(5),
-                                new Command.EpochChange(
+                                new StateCommand.EpochChange(
                                         newEpoch,
                                         lineage,
                                         Optional.of(LINEAGE),
                                         3,
                                         99,
                                         old.hash(),
-                                        ChangeKind.FORCED,
+                                        EpochChangeKind.FORCED,
                                         "failover",
                                         "alice")));
         ClusterState received = state;
-        Applied applied = received.apply(end, ++index);
-        assertThat(applied.reply()).isInstanceOf(Reply.Done.class);
+        ApplyResult applied = received.apply(end, ++index);
+        assertThat(applied.reply()).isInstanceOf(CommandReply.Done.class);
         state = applied.state();
         assertThat(received.apply(end, index, Optional.of(old)).state())
                 .as("who knows the state need not read it")
@@ -496,17 +509,21 @@ class ClusterStateTest {
         ByteString bytes = old.toBytes();
         state = ClusterState.empty();
         epoch = SECOND;
-        done(new Command.SeedBegin(id(5), bytes.size(), old.hash()));
+        done(new StateCommand.SeedBegin(id(5), bytes.size(), old.hash()));
         byte[] flipped = bytes.toByteArray();
         flipped[flipped.length / 2] ^= 1;
-        done(new Command.SeedChunk(id(5), 0, ByteString.copyFrom(flipped)));
-        Command end = new Command.SeedEnd(id(5), Command.EpochChange.first(SECOND, id(3), "alice"));
-        refused(end, Reply.Code.CORRUPT);
-        refused(end, Reply.Code.CONFLICT);
-        done(new Command.SeedBegin(id(6), bytes.size(), old.hash()));
-        done(new Command.SeedChunk(id(6), 0, bytes));
-        done(new Command.SeedEnd(id(6), Command.EpochChange.first(SECOND, id(3), "alice")));
-        refused(new Command.SeedBegin(id(7), 1, old.hash()), Reply.Code.CONFLICT);
+        done(new StateCommand.SeedChunk(id(5), 0, ByteString.copyFrom(flipped)));
+        StateCommand end =
+                new StateCommand.SeedEnd(
+                        id(5), StateCommand.EpochChange.first(SECOND, id(3), "alice"));
+        refused(end, CommandReply.Code.CORRUPT);
+        refused(end, CommandReply.Code.CONFLICT);
+        done(new StateCommand.SeedBegin(id(6), bytes.size(), old.hash()));
+        done(new StateCommand.SeedChunk(id(6), 0, bytes));
+        done(
+                new StateCommand.SeedEnd(
+                        id(6), StateCommand.EpochChange.first(SECOND, id(3), "alice")));
+        refused(new StateCommand.SeedBegin(id(7), 1, old.hash()), CommandReply.Code.CONFLICT);
         assertThat(state.mbr()).isPresent();
     }
 
@@ -515,11 +532,12 @@ class ClusterStateTest {
         ClusterState old = state;
         state = ClusterState.empty();
         epoch = FIRST;
-        done(new Command.SeedBegin(id(5), old.toBytes().size(), old.hash()));
-        done(new Command.SeedChunk(id(5), 0, old.toBytes()));
+        done(new StateCommand.SeedBegin(id(5), old.toBytes().size(), old.hash()));
+        done(new StateCommand.SeedChunk(id(5), 0, old.toBytes()));
         refused(
-                new Command.SeedEnd(id(5), Command.EpochChange.first(FIRST, id(3), "alice")),
-                Reply.Code.STALE_EPOCH);
+                new StateCommand.SeedEnd(
+                        id(5), StateCommand.EpochChange.first(FIRST, id(3), "alice")),
+                CommandReply.Code.STALE_EPOCH);
         assertThat(state.isSeeded()).isFalse();
     }
 
@@ -527,8 +545,8 @@ class ClusterStateTest {
     void plannedMoveCompletesTheEpochThatTheDrainedLineageBegan() {
         done(opened(20));
         done(completed(20));
-        done(new Command.ProtectedMark(id(20)));
-        done(new Command.SwitchPrepare(Site.DR, "maintenance", "alice", 0));
+        done(new StateCommand.ProtectedMark(id(20)));
+        done(new StateCommand.SwitchPrepare(Site.DR, "maintenance", "alice", 0));
         done(switchover(SECOND, id(3)));
         assertThat(state.draining()).isEmpty();
         plant(state, SECOND, id(3));
@@ -540,17 +558,17 @@ class ClusterStateTest {
     /** Who drained has lost the lead for a while; the one between gave that up, and took backups. */
     @Test
     void aPlannedMoveIsRefusedWhenItsDrainDoesNotStandAnyMore() {
-        refused(switchover(SECOND, id(3)), Reply.Code.CONFLICT);
-        done(new Command.SwitchPrepare(Site.DR, "r", "o", 0));
-        done(new Command.SwitchAbort("its leader is gone"));
-        refused(switchover(SECOND, id(3)), Reply.Code.CONFLICT);
+        refused(switchover(SECOND, id(3)), CommandReply.Code.CONFLICT);
+        done(new StateCommand.SwitchPrepare(Site.DR, "r", "o", 0));
+        done(new StateCommand.SwitchAbort("its leader is gone"));
+        refused(switchover(SECOND, id(3)), CommandReply.Code.CONFLICT);
         done(opened(20));
-        done(new Command.SwitchPrepare(Site.DR, "once more", "o", 0));
-        refused(switchover(SECOND, id(3)), Reply.Code.CONFLICT);
+        done(new StateCommand.SwitchPrepare(Site.DR, "once more", "o", 0));
+        refused(switchover(SECOND, id(3)), CommandReply.Code.CONFLICT);
         done(completed(20));
-        refused(switchover(SECOND, id(3)), Reply.Code.CONFLICT);
+        refused(switchover(SECOND, id(3)), CommandReply.Code.CONFLICT);
         assertThat(state.epoch()).isEqualTo(FIRST);
-        done(new Command.ProtectedMark(id(20)));
+        done(new StateCommand.ProtectedMark(id(20)));
         done(switchover(SECOND, id(3)));
         assertThat(state.epoch()).isEqualTo(SECOND);
     }
@@ -560,81 +578,88 @@ class ClusterStateTest {
     void aPlannedMoveIsTakenBackUnlessTheOtherSiteHasIt() {
         Epoch home = SECOND.successor(Site.LOCAL);
         done(opened(20));
-        done(new Command.SwitchPrepare(Site.DR, "r", "o", 0));
+        done(new StateCommand.SwitchPrepare(Site.DR, "r", "o", 0));
         ClusterState drained = state;
         done(switchover(home, id(4)));
         assertThat(state.epoch()).isEqualTo(home);
         assertThat(state.draining()).isEmpty();
         assertThat(state.job(id(20)).orElseThrow().state()).isEqualTo(JobState.CANCELLED);
         assertThat(state.lossLedger()).isEmpty();
-        refused(switchover(SECOND, id(3)), Reply.Code.STALE_EPOCH);
+        refused(switchover(SECOND, id(3)), CommandReply.Code.STALE_EPOCH);
 
         state = drained;
         done(completed(20));
-        done(new Command.ProtectedMark(id(20)));
+        done(new StateCommand.ProtectedMark(id(20)));
         done(switchover(SECOND, id(3)));
-        Reply late = apply(UUID.randomUUID(), FIRST, switchover(home, id(4))).reply();
+        CommandReply late = apply(UUID.randomUUID(), FIRST, switchover(home, id(4))).reply();
         assertThat(late)
                 .isInstanceOfSatisfying(
-                        Reply.Refused.class,
-                        r -> assertThat(r.code()).isEqualTo(Reply.Code.STALE_EPOCH));
+                        CommandReply.Refused.class,
+                        r -> assertThat(r.code()).isEqualTo(CommandReply.Code.STALE_EPOCH));
         assertThat(state.epoch()).isEqualTo(SECOND);
     }
 
     /** It would be a piece that the other site lacks; whoever has it offers it again. */
     @Test
     void drainingRecoversNoPiece() {
-        done(new Command.SwitchPrepare(Site.DR, "r", "o", 0));
-        refused(new Command.PieceRecovered(recovered(23), LINEAGE), Reply.Code.DRAINING);
-        done(new Command.SwitchAbort("r"));
-        done(new Command.PieceRecovered(recovered(23), LINEAGE));
+        done(new StateCommand.SwitchPrepare(Site.DR, "r", "o", 0));
+        refused(
+                new StateCommand.PieceRecovered(recovered(23), LINEAGE),
+                CommandReply.Code.DRAINING);
+        done(new StateCommand.SwitchAbort("r"));
+        done(new StateCommand.PieceRecovered(recovered(23), LINEAGE));
     }
 
-    private static Command.EpochChange switchover(Epoch to, UUID lineage) {
-        return new Command.EpochChange(
+    private static StateCommand.EpochChange switchover(Epoch to, UUID lineage) {
+        return new StateCommand.EpochChange(
                 to,
                 lineage,
                 Optional.of(LINEAGE),
                 0,
                 0,
                 ByteString.EMPTY,
-                ChangeKind.PLANNED,
+                EpochChangeKind.PLANNED,
                 "switchover",
                 "alice");
     }
 
     @Test
     void whatAnAutomaticFailoverRequiresStandsUntilItIsSaidAnew() {
-        assertThat(state.autoFailoverRequires()).isEqualTo(Profile.Requires.METADATA);
-        Optional<Profile.Requires> backups = Optional.of(Profile.Requires.PROTECTED_BACKUPS);
-        Command.SetAutoFailover strict = new Command.SetAutoFailover(true, backups, "a", "audit");
-        assertThat(Entry.parse(new Entry(id(9), FIRST, 0, strict).toBytes()).command())
+        assertThat(state.autoFailoverRequires()).isEqualTo(FailoverProfile.Requires.METADATA);
+        Optional<FailoverProfile.Requires> backups =
+                Optional.of(FailoverProfile.Requires.PROTECTED_BACKUPS);
+        StateCommand.SetAutoFailover strict =
+                new StateCommand.SetAutoFailover(true, backups, "a", "audit");
+        assertThat(
+                        CommandEntry.parse(new CommandEntry(id(9), FIRST, 0, strict).toBytes())
+                                .command())
                 .isEqualTo(strict);
         done(strict);
-        done(new Command.SetAutoFailover(false, Optional.empty(), "a", "maintenance"));
+        done(new StateCommand.SetAutoFailover(false, Optional.empty(), "a", "maintenance"));
         state = ClusterState.parse(state.toBytes());
         assertThat(state.autoFailover()).isFalse();
-        assertThat(state.autoFailoverRequires()).isEqualTo(Profile.Requires.PROTECTED_BACKUPS);
+        assertThat(state.autoFailoverRequires())
+                .isEqualTo(FailoverProfile.Requires.PROTECTED_BACKUPS);
         assertThat(state.audit())
                 .extracting(AuditRecord::what)
                 .contains("automatic failover on, requires protected-backups: audit");
         done(
-                new Command.SetAutoFailover(
-                        true, Optional.of(Profile.Requires.METADATA), "a", "over"));
-        assertThat(state.autoFailoverRequires()).isEqualTo(Profile.Requires.METADATA);
+                new StateCommand.SetAutoFailover(
+                        true, Optional.of(FailoverProfile.Requires.METADATA), "a", "over"));
+        assertThat(state.autoFailoverRequires()).isEqualTo(FailoverProfile.Requires.METADATA);
     }
 
     @Test
     void auditIsBounded() {
         for (int i = 0; i < ClusterState.MAX_AUDIT + 10; i++) {
-            done(new Command.AuditNote("a", "n" + i, ""));
+            done(new StateCommand.AuditNote("a", "n" + i, ""));
         }
         assertThat(state.audit()).hasSize(ClusterState.MAX_AUDIT);
         assertThat(state.audit().getLast().what()).isEqualTo("n" + (ClusterState.MAX_AUDIT + 9));
         ClusterState again = ClusterState.parse(state.toBytes());
         assertThat(again).isEqualTo(state);
         state = again;
-        done(new Command.AuditNote("a", "more", ""));
+        done(new StateCommand.AuditNote("a", "more", ""));
         assertThat(state.audit()).hasSize(ClusterState.MAX_AUDIT);
         assertThat(state.sections().journal.auditDropped).isEqualTo(12);
     }
@@ -643,17 +668,17 @@ class ClusterStateTest {
 
     @Test
     void eachForkKnowsTheResourcesBeforeIt() {
-        done(new Command.PutResource(client(10, "first"), Command.NEW));
-        done(new Command.PutResource(client(11, "stays"), Command.NEW));
+        done(new StateCommand.PutResource(client(10, "first"), StateCommand.NEW));
+        done(new StateCommand.PutResource(client(11, "stays"), StateCommand.NEW));
         plant(state, SECOND, id(3));
         assertThat(state.resourcesBefore(SECOND).keySet()).containsExactly(id(10), id(11));
-        done(new Command.PutResource(client(10, "second"), Command.ANY_VERSION));
-        done(new Command.PutResource(client(12, "new"), Command.NEW));
-        done(new Command.DeleteResource(id(12), Command.ANY_VERSION));
+        done(new StateCommand.PutResource(client(10, "second"), StateCommand.ANY_VERSION));
+        done(new StateCommand.PutResource(client(12, "new"), StateCommand.NEW));
+        done(new StateCommand.DeleteResource(id(12), StateCommand.ANY_VERSION));
         Epoch third = new Epoch(3, Site.LOCAL);
         plant(state, third, id(4));
-        done(new Command.DeleteResource(id(10), Command.ANY_VERSION));
-        done(new Command.PutResource(client(12, "again"), Command.NEW));
+        done(new StateCommand.DeleteResource(id(10), StateCommand.ANY_VERSION));
+        done(new StateCommand.PutResource(client(12, "again"), StateCommand.NEW));
         state = ClusterState.parse(state.toBytes());
         assertThat(state.resourcesBefore(SECOND))
                 .isEqualTo(Map.of(id(10), client(10, "first"), id(11), client(11, "stays")));
@@ -662,8 +687,8 @@ class ClusterStateTest {
         assertThat(state.isFork(FIRST)).isFalse();
     }
 
-    private static ReturnReport report(String member, long lastIndex, int resources) {
-        return new ReturnReport(
+    private static DivergenceReport report(String member, long lastIndex, int resources) {
+        return new DivergenceReport(
                 LINEAGE,
                 FIRST,
                 7,
@@ -677,17 +702,19 @@ class ClusterStateTest {
                 Optional.empty());
     }
 
-    private void handOver(UUID upload, String member, ReturnReport report) {
+    private void handOver(UUID upload, String member, DivergenceReport report) {
         ByteString bytes = report.toBytes();
         int cut = bytes.size() / 2;
-        done(new Command.ReportBegin(member, upload, bytes.size(), ClusterState.sha256(bytes)));
-        refused(new Command.ReportChunk(upload, 1, bytes), Reply.Code.CORRUPT);
-        done(new Command.ReportChunk(upload, 0, bytes.substring(0, cut)));
-        done(new Command.ReportChunk(upload, 0, bytes.substring(0, cut)));
+        done(
+                new StateCommand.ReportBegin(
+                        member, upload, bytes.size(), ClusterState.sha256(bytes)));
+        refused(new StateCommand.ReportChunk(upload, 1, bytes), CommandReply.Code.CORRUPT);
+        done(new StateCommand.ReportChunk(upload, 0, bytes.substring(0, cut)));
+        done(new StateCommand.ReportChunk(upload, 0, bytes.substring(0, cut)));
         state = ClusterState.parse(state.toBytes());
-        done(new Command.ReportChunk(upload, 1, bytes.substring(cut)));
-        done(new Command.ReportEnd(upload));
-        refused(new Command.ReportEnd(upload), Reply.Code.CONFLICT);
+        done(new StateCommand.ReportChunk(upload, 1, bytes.substring(cut)));
+        done(new StateCommand.ReportEnd(upload));
+        refused(new StateCommand.ReportEnd(upload), CommandReply.Code.CONFLICT);
     }
 
     @Test
@@ -697,7 +724,7 @@ class ClusterStateTest {
         assertThat(state.reports()).hasSize(1);
         assertThat(state.reports().getFirst().members()).containsExactly("l1", "l2");
         assertThat(state.reports().getFirst().resources()).hasSize(1);
-        done(new Command.ReportSigned(LINEAGE, "alice", "seen"));
+        done(new StateCommand.ReportSigned(LINEAGE, "alice", "seen"));
         assertThat(state.reports().getFirst().isOpen()).isFalse();
         handOver(id(62), "l3", report("l3", 20, 1));
         assertThat(state.reports().getFirst().isOpen()).as("nothing new").isFalse();
@@ -710,25 +737,25 @@ class ClusterStateTest {
     @Test
     void anUnsignedReportKeepsAPlannedMoveAway() {
         handOver(id(60), "l1", report("l1", 20, 0));
-        done(new Command.SwitchPrepare(Site.DR, "r", "o", 0));
-        done(new Command.SwitchAbort("r"));
+        done(new StateCommand.SwitchPrepare(Site.DR, "r", "o", 0));
+        done(new StateCommand.SwitchAbort("r"));
         handOver(id(61), "l1", report("l1", 30, 2));
-        refused(new Command.SwitchPrepare(Site.DR, "r", "o", 0), Reply.Code.CONFLICT);
-        refused(new Command.ReportSigned(id(99), "alice", ""), Reply.Code.NOT_FOUND);
-        done(new Command.ReportSigned(LINEAGE, "alice", "seen"));
-        done(new Command.ReportSigned(LINEAGE, "bob", "too late"));
+        refused(new StateCommand.SwitchPrepare(Site.DR, "r", "o", 0), CommandReply.Code.CONFLICT);
+        refused(new StateCommand.ReportSigned(id(99), "alice", ""), CommandReply.Code.NOT_FOUND);
+        done(new StateCommand.ReportSigned(LINEAGE, "alice", "seen"));
+        done(new StateCommand.ReportSigned(LINEAGE, "bob", "too late"));
         assertThat(state.reports().getFirst().signature().orElseThrow().who()).isEqualTo("alice");
-        done(new Command.SwitchPrepare(Site.DR, "r", "o", 0));
+        done(new StateCommand.SwitchPrepare(Site.DR, "r", "o", 0));
     }
 
     @Test
     void aDamagedReportIsRefusedAndMayBeginAgain() {
         ByteString bytes = report("l1", 20, 2).toBytes();
-        done(new Command.ReportBegin("l1", id(60), bytes.size(), ClusterState.sha256(bytes)));
+        done(new StateCommand.ReportBegin("l1", id(60), bytes.size(), ClusterState.sha256(bytes)));
         byte[] flipped = bytes.toByteArray();
         flipped[3] ^= 1;
-        done(new Command.ReportChunk(id(60), 0, ByteString.copyFrom(flipped)));
-        refused(new Command.ReportEnd(id(60)), Reply.Code.CORRUPT);
+        done(new StateCommand.ReportChunk(id(60), 0, ByteString.copyFrom(flipped)));
+        refused(new StateCommand.ReportEnd(id(60)), CommandReply.Code.CORRUPT);
         assertThat(state.reports()).isEmpty();
         handOver(id(61), "l1", report("l1", 20, 2));
         assertThat(state.reports()).hasSize(1);
@@ -738,12 +765,12 @@ class ClusterStateTest {
     void membersHandOverAtTheSameTime() {
         ByteString one = report("l1", 20, 2).toBytes();
         ByteString two = report("l2", 20, 2).toBytes();
-        done(new Command.ReportBegin("l1", id(60), one.size(), ClusterState.sha256(one)));
-        done(new Command.ReportBegin("l2", id(61), two.size(), ClusterState.sha256(two)));
-        done(new Command.ReportChunk(id(61), 0, two));
-        done(new Command.ReportChunk(id(60), 0, one));
-        done(new Command.ReportEnd(id(60)));
-        done(new Command.ReportEnd(id(61)));
+        done(new StateCommand.ReportBegin("l1", id(60), one.size(), ClusterState.sha256(one)));
+        done(new StateCommand.ReportBegin("l2", id(61), two.size(), ClusterState.sha256(two)));
+        done(new StateCommand.ReportChunk(id(61), 0, two));
+        done(new StateCommand.ReportChunk(id(60), 0, one));
+        done(new StateCommand.ReportEnd(id(60)));
+        done(new StateCommand.ReportEnd(id(61)));
         assertThat(state.reports().getFirst().members()).containsExactly("l1", "l2");
     }
 
@@ -753,32 +780,34 @@ class ClusterStateTest {
     void aLostStorageIsServedElsewhereUntilItIsHome() {
         var storage = io.holdfast.standard.Endpoint.of("127.10.11.44", 6543);
         var lost =
-                new Command.StorageFailover(storage, Site.DR, java.util.List.of(id(20)), "a", "r");
+                new StateCommand.StorageFailover(
+                        storage, Site.DR, java.util.List.of(id(20)), "a", "r");
         for (long job : new long[] {20, 21}) {
             done(opened(job));
             done(completed(job));
         }
         refused(
-                new Command.StorageFailback(storage, java.util.List.of(), "a"),
-                Reply.Code.NOT_FOUND);
+                new StateCommand.StorageFailback(storage, java.util.List.of(), "a"),
+                CommandReply.Code.NOT_FOUND);
         done(lost);
         done(lost);
         refused(
-                new Command.StorageFailover(storage, Site.LOCAL, java.util.List.of(), "a", "r"),
-                Reply.Code.CONFLICT);
+                new StateCommand.StorageFailover(
+                        storage, Site.LOCAL, java.util.List.of(), "a", "r"),
+                CommandReply.Code.CONFLICT);
         state = ClusterState.parse(state.toBytes());
-        assertThat(state.storageMoves()).singleElement().matches(StorageMove::isActive);
+        assertThat(state.storageMoves()).singleElement().matches(FailedOverStorage::isActive);
         // What was lost with it can never be protected, and must not hold anything up.
         assertThat(state.unprotectedPieces()).extracting(JobRecord::id).containsExactly(id(21));
         assertThat(state.lostPieces()).containsExactly(id(20));
-        done(new Command.StorageFailback(storage, java.util.List.of(), "a"));
+        done(new StateCommand.StorageFailback(storage, java.util.List.of(), "a"));
         assertThat(state.storageMoves()).singleElement().matches(m -> !m.isActive());
         assertThat(state.lostPieces()).containsExactly(id(20));
         done(
-                new Command.StorageFailover(
+                new StateCommand.StorageFailover(
                         storage, Site.DR, java.util.List.of(id(21)), "a", "again"));
         assertThat(state.lostPieces()).containsExactlyInAnyOrder(id(20), id(21));
-        done(new Command.StorageFailback(storage, java.util.List.of(id(20)), "a"));
+        done(new StateCommand.StorageFailback(storage, java.util.List.of(id(20)), "a"));
         assertThat(state.lostPieces()).containsExactly(id(21));
         assertThat(state.unprotectedPieces()).extracting(JobRecord::id).containsExactly(id(20));
     }
@@ -795,11 +824,11 @@ class ClusterStateTest {
         assertThat(state.unprotectedPieces()).isEmpty();
         assertThat(state.atRisk()).isEmpty();
         assertThat(state.job(id(20)).orElseThrow().isExpired()).isTrue();
-        Expiry expiry = state.expiry(id(1020)).orElseThrow();
+        ExpiredPiece expiry = state.expiry(id(1020)).orElseThrow();
         assertThat(expiry.header()).isEqualTo(Samples.chunk(20));
         assertThat(expiry.timeMicros()).isPositive();
         assertThat(state.audit()).anyMatch(a -> a.what().contains("expired 1 data piece"));
-        done(new Command.ExpirySettled(java.util.List.of(id(1020))));
+        done(new StateCommand.ExpirySettled(java.util.List.of(id(1020))));
         assertThat(state.expiries()).isEmpty();
         assertThat(state.unprotectedPieces()).isEmpty();
     }
@@ -811,25 +840,25 @@ class ClusterStateTest {
         done(opened(21));
         done(completed(21));
         done(Samples.hold(70, 1020));
-        Command.Expire both =
-                new Command.Expire(
+        StateCommand.Expire both =
+                new StateCommand.Expire(
                         java.util.List.of(
                                 Samples.expire(21).pieces().getFirst(),
                                 Samples.expire(20).pieces().getFirst()),
                         "retention");
-        refused(both, Reply.Code.CONFLICT);
+        refused(both, CommandReply.Code.CONFLICT);
         assertThat(state.expiries()).isEmpty();
         done(
-                new Command.HoldAdd(
+                new StateCommand.HoldAdd(
                         id(71), Optional.empty(), Optional.of(id(10)), "bob", "all of it"));
-        done(new Command.HoldRelease(id(70), "bob", "over"));
-        refused(new Command.HoldRelease(id(70), "bob", "over"), Reply.Code.NOT_FOUND);
-        refused(both, Reply.Code.CONFLICT);
+        done(new StateCommand.HoldRelease(id(70), "bob", "over"));
+        refused(new StateCommand.HoldRelease(id(70), "bob", "over"), CommandReply.Code.NOT_FOUND);
+        refused(both, CommandReply.Code.CONFLICT);
         state = ClusterState.parse(state.toBytes());
         assertThat(state.holdOn(id(1020), id(10))).isPresent();
-        done(new Command.HoldRelease(id(71), "bob", "over"));
+        done(new StateCommand.HoldRelease(id(71), "bob", "over"));
         assertThat(done(both)).isEqualTo(2);
-        refused(Samples.hold(72, 1020), Reply.Code.CONFLICT);
+        refused(Samples.hold(72, 1020), CommandReply.Code.CONFLICT);
     }
 
     @Test
@@ -837,39 +866,40 @@ class ClusterStateTest {
         done(opened(20));
         done(completed(20));
         done(Samples.hold(70, 1020));
-        java.util.List<Command.Expiring> pieces = Samples.expire(20).pieces();
-        Command.EndLater piece =
-                new Command.EndLater(pieces, Optional.empty(), 99, "alice", "wrong");
-        refused(piece, Reply.Code.CONFLICT);
-        Command.EndLater hold =
-                new Command.EndLater(java.util.List.of(), Optional.of(id(70)), 99, "alice", "over");
+        java.util.List<StateCommand.Expiring> pieces = Samples.expire(20).pieces();
+        StateCommand.EndLater piece =
+                new StateCommand.EndLater(pieces, Optional.empty(), 99, "alice", "wrong");
+        refused(piece, CommandReply.Code.CONFLICT);
+        StateCommand.EndLater hold =
+                new StateCommand.EndLater(
+                        java.util.List.of(), Optional.of(id(70)), 99, "alice", "over");
         assertThat(done(hold)).isEqualTo(1);
         assertThat(done(hold)).isZero();
-        refused(piece, Reply.Code.CONFLICT);
-        assertThat(((Reply.Refused) apply(piece)).next())
+        refused(piece, CommandReply.Code.CONFLICT);
+        assertThat(((CommandReply.Refused) apply(piece)).next())
                 .isEqualTo(
                         "It is released, and ends at 1970-01-01T00:00:00.000099Z: try again then.");
-        done(new Command.HoldRelease(id(70), "alice", "over"));
+        done(new StateCommand.HoldRelease(id(70), "alice", "over"));
         assertThat(state.endings()).isEmpty();
-        refused(hold, Reply.Code.NOT_FOUND);
+        refused(hold, CommandReply.Code.NOT_FOUND);
 
         assertThat(done(piece)).isEqualTo(1);
         state = ClusterState.parse(state.toBytes());
         assertThat(state.ending(id(1020)).orElseThrow().piece()).contains(pieces.getFirst());
         assertThat(state.unprotectedPieces()).hasSize(1);
-        Command.TakeBack back =
-                new Command.TakeBack(java.util.List.of(id(1020)), "bob", "needed after all");
+        StateCommand.TakeBack back =
+                new StateCommand.TakeBack(java.util.List.of(id(1020)), "bob", "needed after all");
         refused(
-                new Command.TakeBack(java.util.List.of(id(1020), id(9)), "bob", ""),
-                Reply.Code.NOT_FOUND);
+                new StateCommand.TakeBack(java.util.List.of(id(1020), id(9)), "bob", ""),
+                CommandReply.Code.NOT_FOUND);
         assertThat(done(back)).isEqualTo(1);
         assertThat(state.endings()).isEmpty();
-        refused(back, Reply.Code.NOT_FOUND);
+        refused(back, CommandReply.Code.NOT_FOUND);
 
         done(piece);
         done(Samples.expire(20));
         assertThat(state.endings()).isEmpty();
-        refused(back, Reply.Code.NOT_FOUND);
+        refused(back, CommandReply.Code.NOT_FOUND);
         assertThat(done(piece)).as("expired").isZero();
     }
 
@@ -877,13 +907,13 @@ class ClusterStateTest {
     void whatOneSiteKeepsIsProtectedAndNotGone() {
         done(opened(20));
         done(completed(20));
-        refused(Samples.expireAt(20, Site.LOCAL), Reply.Code.CONFLICT);
+        refused(Samples.expireAt(20, Site.LOCAL), CommandReply.Code.CONFLICT);
         assertThat(state.expiries()).isEmpty();
-        done(new Command.ProtectedMark(id(20)));
+        done(new StateCommand.ProtectedMark(id(20)));
         assertThat(done(Samples.expireAt(20, Site.LOCAL))).isEqualTo(1);
         assertThat(done(Samples.expireAt(20, Site.LOCAL))).isZero();
         state = ClusterState.parse(state.toBytes());
-        Expiry expiry = state.expiry(id(1020)).orElseThrow();
+        ExpiredPiece expiry = state.expiry(id(1020)).orElseThrow();
         assertThat(expiry.isEverywhere()).isFalse();
         assertThat(expiry.isAt(Site.LOCAL)).isTrue();
         assertThat(expiry.isAt(Site.DR)).isFalse();
@@ -897,16 +927,16 @@ class ClusterStateTest {
 
         // The other copy can be held, and is the last one then.
         done(Samples.hold(70, 1020));
-        refused(Samples.expire(20), Reply.Code.CONFLICT);
+        refused(Samples.expire(20), CommandReply.Code.CONFLICT);
         assertThat(done(Samples.expireAt(20, Site.LOCAL))).as("known").isZero();
-        done(new Command.HoldRelease(id(70), "bob", "over"));
+        done(new StateCommand.HoldRelease(id(70), "bob", "over"));
         assertThat(done(Samples.expireAt(20, Site.DR))).as("without proof").isZero();
         assertThat(state.keeper(id(1020))).as("the last copy").contains(Site.DR);
         assertThat(done(Samples.expire(20))).isEqualTo(1);
         assertThat(state.expiry(id(1020)).orElseThrow().isEverywhere()).isTrue();
         assertThat(state.keeper(id(1020))).isEmpty();
         assertThat(state.job(id(20)).orElseThrow().isExpired()).isTrue();
-        refused(Samples.hold(71, 1020), Reply.Code.CONFLICT);
+        refused(Samples.hold(71, 1020), CommandReply.Code.CONFLICT);
         assertThat(done(Samples.expireAt(20, Site.LOCAL))).isZero();
     }
 
@@ -914,7 +944,7 @@ class ClusterStateTest {
     void byNameAPieceThatOneSiteKeepsExpiresThereToo() {
         done(opened(20));
         done(completed(20));
-        done(new Command.ProtectedMark(id(20)));
+        done(new StateCommand.ProtectedMark(id(20)));
         done(Samples.expireAt(20, Site.DR));
         assertThat(state.keeper(id(1020))).contains(Site.LOCAL);
         assertThat(done(Samples.expire(20))).isEqualTo(1);
@@ -926,7 +956,7 @@ class ClusterStateTest {
     void aReturnedSiteDoesNotMakeUnprotectedWhatOneSiteKeeps() {
         // The job was forgotten here; its piece was let go at one site when it was protected.
         done(Samples.expireAt(20, Site.LOCAL));
-        done(new Command.PieceRecovered(Samples.recovered(20), LINEAGE));
+        done(new StateCommand.PieceRecovered(Samples.recovered(20), LINEAGE));
         assertThat(state.job(id(20)).orElseThrow().isProtected()).isTrue();
         assertThat(state.unprotectedPieces()).isEmpty();
     }
@@ -943,9 +973,9 @@ class ClusterStateTest {
         done(Samples.gcBegin(80));
         assertThat(state.gcRuns()).singleElement().matches(r -> r.endedMicros() == 0);
         done(Samples.gcBegin(81));
-        done(new Command.GcEnd(id(80), "DONE", java.util.List.of(), 1, 1));
+        done(new StateCommand.GcEnd(id(80), "DONE", java.util.List.of(), 1, 1));
         assertThat(state.gcRuns().getFirst().outcome()).isEqualTo("UNKNOWN");
-        done(new Command.GcEnd(id(81), "DONE", java.util.List.of(), 1, 2));
+        done(new StateCommand.GcEnd(id(81), "DONE", java.util.List.of(), 1, 2));
         assertThat(state.gcRuns().getLast().bytes()).isEqualTo(2);
         for (int run = 0; run < 2 * ClusterState.MAX_GC_RUNS; run++) {
             done(Samples.gcBegin(100 + run));
@@ -955,15 +985,21 @@ class ClusterStateTest {
 
     @Test
     void aSiteIsAbandonedOnlyWhileItIsNotThere() {
-        refused(new Command.AbandonSite(Site.LOCAL, "a", "r"), Reply.Code.CONFLICT);
-        refused(new Command.AbandonSite(Site.WITNESS, "a", "r"), Reply.Code.CONFLICT);
-        done(new Command.ReplStateChange(new ReplState(ReplState.Mode.SYNC, 1, 1)));
-        refused(new Command.AbandonSite(Site.DR, "a", "r"), Reply.Code.CONFLICT);
-        done(new Command.ReplStateChange(new ReplState(ReplState.Mode.ASYNC, 1, 1)));
-        done(new Command.AbandonSite(Site.DR, "a", "r"));
+        refused(new StateCommand.AbandonSite(Site.LOCAL, "a", "r"), CommandReply.Code.CONFLICT);
+        refused(new StateCommand.AbandonSite(Site.WITNESS, "a", "r"), CommandReply.Code.CONFLICT);
+        done(
+                new StateCommand.ReplStateChange(
+                        new ReplicationStatus(ReplicationStatus.Mode.SYNC, 1, 1)));
+        refused(new StateCommand.AbandonSite(Site.DR, "a", "r"), CommandReply.Code.CONFLICT);
+        done(
+                new StateCommand.ReplStateChange(
+                        new ReplicationStatus(ReplicationStatus.Mode.ASYNC, 1, 1)));
+        done(new StateCommand.AbandonSite(Site.DR, "a", "r"));
         state = ClusterState.parse(state.toBytes());
         assertThat(state.abandoned().orElseThrow().site()).isEqualTo(Site.DR);
-        done(new Command.ReplStateChange(new ReplState(ReplState.Mode.CATCHUP, 1, 1)));
+        done(
+                new StateCommand.ReplStateChange(
+                        new ReplicationStatus(ReplicationStatus.Mode.CATCHUP, 1, 1)));
         assertThat(state.abandoned()).isEmpty();
     }
 
@@ -973,15 +1009,19 @@ class ClusterStateTest {
         assertThat(state.forcedMicros()).isPositive();
         state = ClusterState.parse(state.toBytes());
         assertThat(state.forcedMicros()).isPositive();
-        done(new Command.ReplStateChange(new ReplState(ReplState.Mode.CATCHUP, 1, 1)));
+        done(
+                new StateCommand.ReplStateChange(
+                        new ReplicationStatus(ReplicationStatus.Mode.CATCHUP, 1, 1)));
         assertThat(state.forcedMicros()).isPositive();
-        done(new Command.ReplStateChange(new ReplState(ReplState.Mode.SYNC, 1, 1)));
+        done(
+                new StateCommand.ReplStateChange(
+                        new ReplicationStatus(ReplicationStatus.Mode.SYNC, 1, 1)));
         assertThat(state.forcedMicros()).isZero();
     }
 
     @Test
     void aPlannedMoveIsNotForced() {
-        done(new Command.SwitchPrepare(Site.DR, "r", "o", 0));
+        done(new StateCommand.SwitchPrepare(Site.DR, "r", "o", 0));
         done(switchover(SECOND, id(9)));
         assertThat(state.forcedMicros()).isZero();
     }
@@ -989,34 +1029,38 @@ class ClusterStateTest {
     @Test
     void theAckPolicyIsKeptAndDoesNotBindWhereTheOtherSiteIsLostAlready() {
         assertThat(state.ackPolicy()).isEqualTo(AckPolicy.AVAILABILITY);
-        done(new Command.SetAckPolicy(AckPolicy.PROTECTION, "alice", "audit season"));
+        done(new StateCommand.SetAckPolicy(AckPolicy.PROTECTION, "alice", "audit season"));
         assertThat(state.bindingPolicy()).isEqualTo(AckPolicy.PROTECTION);
         assertThat(state.audit().getLast().what()).isEqualTo("ack policy protection: audit season");
         assertThat(ClusterState.parse(state.toBytes()).ackPolicy()).isEqualTo(AckPolicy.PROTECTION);
 
-        done(new Command.AbandonSite(Site.DR, "alice", "burnt"));
+        done(new StateCommand.AbandonSite(Site.DR, "alice", "burnt"));
         assertThat(state.bindingPolicy())
                 .as("nobody to protect it")
                 .isEqualTo(AckPolicy.AVAILABILITY);
         assertThat(state.ackPolicy()).isEqualTo(AckPolicy.PROTECTION);
-        done(new Command.ReplStateChange(new ReplState(ReplState.Mode.SYNC, 1, 1)));
+        done(
+                new StateCommand.ReplStateChange(
+                        new ReplicationStatus(ReplicationStatus.Mode.SYNC, 1, 1)));
         assertThat(state.bindingPolicy()).isEqualTo(AckPolicy.PROTECTION);
 
         // DR takes over in the same log, as with a witness.
         done(
-                new Command.EpochChange(
+                new StateCommand.EpochChange(
                         SECOND,
                         LINEAGE,
                         Optional.empty(),
                         0,
                         0,
                         ByteString.EMPTY,
-                        ChangeKind.AUTOMATIC,
+                        EpochChangeKind.AUTOMATIC,
                         "auto",
                         "d1"));
         epoch = SECOND;
         assertThat(state.bindingPolicy()).as("local is lost").isEqualTo(AckPolicy.AVAILABILITY);
-        done(new Command.ReplStateChange(new ReplState(ReplState.Mode.SYNC, 1, 1)));
+        done(
+                new StateCommand.ReplStateChange(
+                        new ReplicationStatus(ReplicationStatus.Mode.SYNC, 1, 1)));
         assertThat(state.bindingPolicy()).isEqualTo(AckPolicy.PROTECTION);
     }
 }

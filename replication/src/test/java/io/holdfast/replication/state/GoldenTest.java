@@ -25,17 +25,19 @@ class GoldenTest {
     @Test
     void entriesReadAndWriteAsTheyAlwaysDid() throws IOException {
         Map<String, ByteString> bytes = new TreeMap<>();
-        Map<String, Entry> entries = new TreeMap<>();
-        Map<String, Command> commands = new TreeMap<>(Samples.commands());
+        Map<String, CommandEntry> entries = new TreeMap<>();
+        Map<String, StateCommand> commands = new TreeMap<>(Samples.commands());
         commands.putAll(Samples.checkpoints());
         commands.forEach((name, command) -> {
-            Entry entry = new Entry(Samples.id(1234), Samples.FIRST, 5_678, command);
+            CommandEntry entry = new CommandEntry(Samples.id(1234), Samples.FIRST, 5_678, command);
             entries.put(name, entry);
             bytes.put(name, entry.toBytes());
         });
-        for (Map.Entry<String, Entry> expected : entries.entrySet()) {
+        for (Map.Entry<String, CommandEntry> expected : entries.entrySet()) {
             ByteString golden = golden("entry-" + expected.getKey(), bytes.get(expected.getKey()));
-            assertThat(Entry.parse(golden)).as(expected.getKey()).isEqualTo(expected.getValue());
+            assertThat(CommandEntry.parse(golden))
+                    .as(expected.getKey())
+                    .isEqualTo(expected.getValue());
             assertThat(bytes.get(expected.getKey())).as(expected.getKey()).isEqualTo(golden);
         }
     }
@@ -43,7 +45,7 @@ class GoldenTest {
     @Test
     void everyCommandHasAGoldenFile() {
         assertThat(Samples.commands().values().stream().map(Object::getClass).distinct())
-                .hasSize(Command.class.getPermittedSubclasses().length);
+                .hasSize(StateCommand.class.getPermittedSubclasses().length);
     }
 
     @Test
@@ -52,24 +54,26 @@ class GoldenTest {
         long index = 0;
         state =
                 state.apply(
-                                new Entry(
+                                new CommandEntry(
                                         Samples.id(700),
                                         Samples.FIRST,
                                         1,
-                                        Command.EpochChange.first(
+                                        StateCommand.EpochChange.first(
                                                 Samples.FIRST, Samples.LINEAGE, "init")),
                                 index++)
                         .state();
-        for (Command command : Samples.commands().values()) {
-            if (command instanceof Command.EpochChange
-                    || command instanceof Command.SwitchAbort
-                    || command instanceof Command.AlertTold
-                    || command instanceof Command.DeedsNoted
-                    || command instanceof Command.EndLater
-                    || command instanceof Command.TakeBack) {
+        for (StateCommand command : Samples.commands().values()) {
+            if (command instanceof StateCommand.EpochChange
+                    || command instanceof StateCommand.SwitchAbort
+                    || command instanceof StateCommand.AlertTold
+                    || command instanceof StateCommand.DeedsNoted
+                    || command instanceof StateCommand.EndLater
+                    || command instanceof StateCommand.TakeBack) {
                 continue; // the last ones came later: older bytes must go on to be read
             }
-            Entry entry = new Entry(Samples.id(800 + index), Samples.FIRST, 1_000 * index, command);
+            CommandEntry entry =
+                    new CommandEntry(
+                            Samples.id(800 + index), Samples.FIRST, 1_000 * index, command);
             state = state.apply(entry, index++).state();
         }
         ByteString golden = golden("state", state.toBytes());
@@ -88,8 +92,8 @@ class GoldenTest {
                                                 Files.readString(FOLDER.resolve("state.hex"))
                                                         .replaceAll("\\s", ""))));
         long index = 500;
-        state = applied(state, new Command.SwitchAbort("free the way"), index++);
-        for (Command command : Samples.checkpoints().values()) {
+        state = applied(state, new StateCommand.SwitchAbort("free the way"), index++);
+        for (StateCommand command : Samples.checkpoints().values()) {
             state = applied(state, command, index++);
         }
         ByteString golden = golden("state-checkpoints", state.toBytes());
@@ -102,39 +106,42 @@ class GoldenTest {
         assertThat(read.draining().orElseThrow().limitMillis()).isEqualTo(60_000);
     }
 
-    private static ClusterState applied(ClusterState state, Command command, long index) {
-        Applied next =
+    private static ClusterState applied(ClusterState state, StateCommand command, long index) {
+        ApplyResult next =
                 state.apply(
-                        new Entry(Samples.id(800 + index), state.epoch(), 1_000 * index, command),
+                        new CommandEntry(
+                                Samples.id(800 + index), state.epoch(), 1_000 * index, command),
                         index);
-        assertThat(next.reply()).as(command.toString()).isInstanceOf(Reply.Done.class);
+        assertThat(next.reply()).as(command.toString()).isInstanceOf(CommandReply.Done.class);
         return next.state();
     }
 
     /** Older bytes, which name no site, mean both; those of the other goldens are from before there was one. */
     @Test
     void anExpiryAtOneSiteHasItsOwnBytes() throws IOException {
-        Entry entry =
-                new Entry(Samples.id(1234), Samples.FIRST, 5_678, Samples.expireAt(20, Site.LOCAL));
+        CommandEntry entry =
+                new CommandEntry(
+                        Samples.id(1234), Samples.FIRST, 5_678, Samples.expireAt(20, Site.LOCAL));
         ByteString written = golden("entry-expire-at-local", entry.toBytes());
-        assertThat(Entry.parse(written)).isEqualTo(entry);
+        assertThat(CommandEntry.parse(written)).isEqualTo(entry);
         assertThat(entry.toBytes()).isEqualTo(written);
         ByteString older =
                 golden(
                         "entry-expire",
-                        new Entry(Samples.id(1234), Samples.FIRST, 5_678, Samples.expire(20))
+                        new CommandEntry(Samples.id(1234), Samples.FIRST, 5_678, Samples.expire(20))
                                 .toBytes());
-        assertThat(((Command.Expire) Entry.parse(older).command()).onlyAt()).isEmpty();
+        assertThat(((StateCommand.Expire) CommandEntry.parse(older).command()).onlyAt()).isEmpty();
 
         ClusterState state = ClusterState.empty();
         long index = 0;
-        for (Command command :
+        for (StateCommand command :
                 List.of(
-                        Command.EpochChange.first(Samples.FIRST, Samples.LINEAGE, "init"),
+                        StateCommand.EpochChange.first(Samples.FIRST, Samples.LINEAGE, "init"),
                         Samples.expireAt(20, Site.LOCAL),
                         Samples.expireAt(21, Site.DR),
                         Samples.expire(22))) {
-            Entry next = new Entry(Samples.id(800 + index), Samples.FIRST, 1_000, command);
+            CommandEntry next =
+                    new CommandEntry(Samples.id(800 + index), Samples.FIRST, 1_000, command);
             state = state.apply(next, index++).state();
         }
         ByteString golden = golden("state-expiries", state.toBytes());
@@ -151,16 +158,16 @@ class GoldenTest {
     void unknownVersionIsRefusedWithAMessage() throws IOException {
         ByteString entry =
                 EntryCodec.entry(
-                                new Entry(
+                                new CommandEntry(
                                         Samples.id(1),
                                         Samples.FIRST,
                                         0,
-                                        new Command.SwitchAbort("x")))
+                                        new StateCommand.SwitchAbort("x")))
                         .toBuilder()
                         .setVersion(2)
                         .build()
                         .toByteString();
-        assertThatThrownBy(() -> Entry.parse(entry))
+        assertThatThrownBy(() -> CommandEntry.parse(entry))
                 .isInstanceOf(UnknownVersionException.class)
                 .hasMessageContaining("version 2")
                 .hasMessageContaining("newer version of Holdfast");
@@ -173,16 +180,16 @@ class GoldenTest {
                 .isInstanceOf(UnknownVersionException.class);
         ByteString unknownCommand =
                 EntryCodec.entry(
-                                new Entry(
+                                new CommandEntry(
                                         Samples.id(1),
                                         Samples.FIRST,
                                         0,
-                                        new Command.SwitchAbort("x")))
+                                        new StateCommand.SwitchAbort("x")))
                         .toBuilder()
                         .clearCommand()
                         .build()
                         .toByteString();
-        assertThatThrownBy(() -> Entry.parse(unknownCommand))
+        assertThatThrownBy(() -> CommandEntry.parse(unknownCommand))
                 .isInstanceOf(UnknownVersionException.class);
     }
 
@@ -191,18 +198,19 @@ class GoldenTest {
     void aChangeOfEpochOfAnUnknownKindIsRefused() {
         var entry =
                 EntryCodec.entry(
-                        new Entry(
+                        new CommandEntry(
                                 Samples.id(1),
                                 Samples.FIRST,
                                 0,
-                                Command.EpochChange.first(Samples.FIRST, Samples.LINEAGE, "init")))
+                                StateCommand.EpochChange.first(
+                                        Samples.FIRST, Samples.LINEAGE, "init")))
                         .toBuilder();
         entry.getEpochChangeBuilder().setKindValue(99);
-        assertThatThrownBy(() -> Entry.parse(entry.build().toByteString()))
+        assertThatThrownBy(() -> CommandEntry.parse(entry.build().toByteString()))
                 .isInstanceOf(UnknownVersionException.class)
                 .hasMessageContaining("a kind added later");
         entry.getEpochChangeBuilder().clearKind();
-        assertThatThrownBy(() -> Entry.parse(entry.build().toByteString()))
+        assertThatThrownBy(() -> CommandEntry.parse(entry.build().toByteString()))
                 .isInstanceOf(UnknownVersionException.class);
     }
 

@@ -4,7 +4,7 @@ import com.google.protobuf.ByteString;
 import io.holdfast.chunk.ChunkId;
 import io.holdfast.chunk.LogPosition;
 import io.holdfast.modeswitch.AckPolicy;
-import io.holdfast.modeswitch.ChangeKind;
+import io.holdfast.modeswitch.EpochChangeKind;
 import io.holdfast.standard.CatalogRecord;
 import io.holdfast.standard.Chunking;
 import io.holdfast.standard.Deed;
@@ -124,13 +124,13 @@ public final class Samples {
         return ChunkId.of(bytes);
     }
 
-    public static Command.JobOpened opened(long job) {
-        return new Command.JobOpened(job(job), "backup", id(10), "full");
+    public static StateCommand.JobOpened opened(long job) {
+        return new StateCommand.JobOpened(job(job), "backup", id(10), "full");
     }
 
     /** A backup that a planned move has stopped. */
-    public static Command.JobEnded checkpointed(long job) {
-        return new Command.JobEnded(
+    public static StateCommand.JobEnded checkpointed(long job) {
+        return new StateCommand.JobEnded(
                 id(job),
                 JobState.CHECKPOINTED,
                 Optional.empty(),
@@ -141,28 +141,29 @@ public final class Samples {
     }
 
     /** The job that goes on with one that is CHECKPOINTED. */
-    public static Command.JobOpened continuing(long job, long before) {
-        return new Command.JobOpened(job(job), "backup", id(10), "full", Optional.of(id(before)));
+    public static StateCommand.JobOpened continuing(long job, long before) {
+        return new StateCommand.JobOpened(
+                job(job), "backup", id(10), "full", Optional.of(id(before)));
     }
 
     /** What a planned move with checkpoints writes, by name; older programs knew none of it. */
-    public static Map<String, Command> checkpoints() {
-        Map<String, Command> all = new LinkedHashMap<>();
+    public static Map<String, StateCommand> checkpoints() {
+        Map<String, StateCommand> all = new LinkedHashMap<>();
         all.put("job-opened-to-checkpoint", opened(40));
         all.put(
                 "switch-prepare-limited",
-                new Command.SwitchPrepare(Site.DR, "maintenance", "alice", 210_000));
+                new StateCommand.SwitchPrepare(Site.DR, "maintenance", "alice", 210_000));
         all.put("job-ended-checkpointed", checkpointed(40));
-        all.put("switch-abort-checkpointed", new Command.SwitchAbort("timeout"));
+        all.put("switch-abort-checkpointed", new StateCommand.SwitchAbort("timeout"));
         all.put("job-opened-continuing", continuing(41, 40));
         all.put(
                 "switch-prepare-again",
-                new Command.SwitchPrepare(Site.DR, "again", "alice", 60_000));
+                new StateCommand.SwitchPrepare(Site.DR, "again", "alice", 60_000));
         return all;
     }
 
-    public static Command.JobEnded completed(long job) {
-        return new Command.JobEnded(
+    public static StateCommand.JobEnded completed(long job) {
+        return new StateCommand.JobEnded(
                 id(job),
                 JobState.COMPLETE_WITH_WARNINGS,
                 Optional.of(row(job + 1000)),
@@ -173,56 +174,61 @@ public final class Samples {
     }
 
     /** One of each command, by name. */
-    public static Map<String, Command> commands() {
-        Map<String, Command> all = new LinkedHashMap<>();
-        Command.EpochChange change =
-                new Command.EpochChange(
+    public static Map<String, StateCommand> commands() {
+        Map<String, StateCommand> all = new LinkedHashMap<>();
+        StateCommand.EpochChange change =
+                new StateCommand.EpochChange(
                         SECOND,
                         id(3),
                         Optional.of(LINEAGE),
                         5,
                         77,
                         ByteString.copyFromUtf8("0123456789abcdef0123456789abcdef"),
-                        ChangeKind.FORCED,
+                        EpochChangeKind.FORCED,
                         "failover: site lost",
                         "alice");
-        all.put("put-mbr", new Command.PutMbr(mbr()));
+        all.put("put-mbr", new StateCommand.PutMbr(mbr()));
         all.put(
                 "put-resource",
-                new Command.PutResource(client(10, "crit", Optional.of("main")), 4));
-        all.put("delete-resource", new Command.DeleteResource(id(10), Command.ANY_VERSION));
+                new StateCommand.PutResource(client(10, "crit", Optional.of("main")), 4));
+        all.put(
+                "delete-resource",
+                new StateCommand.DeleteResource(id(10), StateCommand.ANY_VERSION));
         all.put("job-opened", opened(20));
         all.put("job-ended", completed(20));
-        all.put("protected-mark", new Command.ProtectedMark(id(20)));
+        all.put("protected-mark", new StateCommand.ProtectedMark(id(20)));
         all.put(
                 "repl-state-change",
-                new Command.ReplStateChange(new ReplState(ReplState.Mode.ASYNC, 123, 45)));
+                new StateCommand.ReplStateChange(
+                        new ReplicationStatus(ReplicationStatus.Mode.ASYNC, 123, 45)));
         all.put("epoch-change", change);
         all.put(
                 "epoch-change-contact",
-                new Command.EpochChange(
+                new StateCommand.EpochChange(
                         SECOND,
                         id(3),
                         Optional.of(LINEAGE),
                         5,
                         77,
                         ByteString.EMPTY,
-                        ChangeKind.AUTOMATIC,
+                        EpochChangeKind.AUTOMATIC,
                         "d1",
                         "failover: site lost",
                         "alice",
                         1_764_000_000_000_123L));
-        all.put("seed-begin", new Command.SeedBegin(id(5), 3, ClusterState.empty().hash()));
-        all.put("seed-chunk", new Command.SeedChunk(id(5), 0, ByteString.copyFromUtf8("abc")));
-        all.put("seed-end", new Command.SeedEnd(id(5), change));
-        all.put("audit-note", new Command.AuditNote("alice", "looked", "client crit"));
-        all.put("piece-recovered", new Command.PieceRecovered(recovered(30), LINEAGE));
-        all.put("switch-prepare", new Command.SwitchPrepare(Site.DR, "maintenance", "alice", 0));
-        all.put("switch-abort", new Command.SwitchAbort("timeout"));
-        all.put("set-suspended", new Command.SetSuspended(Map.of(id(11), "no DR address")));
+        all.put("seed-begin", new StateCommand.SeedBegin(id(5), 3, ClusterState.empty().hash()));
+        all.put("seed-chunk", new StateCommand.SeedChunk(id(5), 0, ByteString.copyFromUtf8("abc")));
+        all.put("seed-end", new StateCommand.SeedEnd(id(5), change));
+        all.put("audit-note", new StateCommand.AuditNote("alice", "looked", "client crit"));
+        all.put("piece-recovered", new StateCommand.PieceRecovered(recovered(30), LINEAGE));
+        all.put(
+                "switch-prepare",
+                new StateCommand.SwitchPrepare(Site.DR, "maintenance", "alice", 0));
+        all.put("switch-abort", new StateCommand.SwitchAbort("timeout"));
+        all.put("set-suspended", new StateCommand.SetSuspended(Map.of(id(11), "no DR address")));
         all.put(
                 "storage-failover",
-                new Command.StorageFailover(
+                new StateCommand.StorageFailover(
                         Endpoint.of("127.10.11.44", 6543),
                         Site.DR,
                         List.of(id(20), id(21)),
@@ -230,49 +236,54 @@ public final class Samples {
                         "disk gone"));
         all.put(
                 "storage-failback",
-                new Command.StorageFailback(
+                new StateCommand.StorageFailback(
                         Endpoint.of("127.10.11.44", 6543), List.of(id(21)), "alice"));
         all.put("expire", expire(20));
-        all.put("expiry-settled", new Command.ExpirySettled(List.of(id(5000))));
+        all.put("expiry-settled", new StateCommand.ExpirySettled(List.of(id(5000))));
         all.put("hold-add", hold(70, 1021));
         all.put(
                 "end-later",
-                new Command.EndLater(
+                new StateCommand.EndLater(
                         expire(20).pieces(),
                         Optional.of(id(70)),
                         1_700_000_000L,
                         "alice",
                         "wrong"));
-        all.put("take-back", new Command.TakeBack(List.of(id(1020), id(70)), "bob", "needed"));
+        all.put("take-back", new StateCommand.TakeBack(List.of(id(1020), id(70)), "bob", "needed"));
         all.put(
                 "hold-add-client",
-                new Command.HoldAdd(id(71), Optional.empty(), Optional.of(id(12)), "a", "suit"));
-        all.put("hold-release", new Command.HoldRelease(id(71), "alice", "settled"));
+                new StateCommand.HoldAdd(
+                        id(71), Optional.empty(), Optional.of(id(12)), "a", "suit"));
+        all.put("hold-release", new StateCommand.HoldRelease(id(71), "alice", "settled"));
         all.put("gc-begin", gcBegin(80));
         all.put(
                 "gc-end",
-                new Command.GcEnd(id(80), "WAITS", List.of("fossils of mark 3 wait"), 7, 4711));
+                new StateCommand.GcEnd(
+                        id(80), "WAITS", List.of("fossils of mark 3 wait"), 7, 4711));
         all.put(
                 "set-auto-failover",
-                new Command.SetAutoFailover(false, Optional.empty(), "alice", "maintenance"));
+                new StateCommand.SetAutoFailover(false, Optional.empty(), "alice", "maintenance"));
         all.put(
                 "set-ack-policy",
-                new Command.SetAckPolicy(AckPolicy.PROTECTION, "alice", "audit season"));
+                new StateCommand.SetAckPolicy(AckPolicy.PROTECTION, "alice", "audit season"));
         all.put(
                 "alert-told",
-                new Command.AlertTold(
+                new StateCommand.AlertTold(
                         id(70), 3, FIRST, List.of("disk: node l1"), List.of("clock: node d1")));
-        all.put("abandon-site", new Command.AbandonSite(Site.DR, "alice", "the building is gone"));
+        all.put(
+                "abandon-site",
+                new StateCommand.AbandonSite(Site.DR, "alice", "the building is gone"));
         ByteString report = report().toBytes();
         all.put(
                 "report-begin",
-                new Command.ReportBegin("l1", id(6), report.size(), ClusterState.sha256(report)));
-        all.put("report-chunk", new Command.ReportChunk(id(6), 0, report));
-        all.put("report-end", new Command.ReportEnd(id(6)));
-        all.put("report-signed", new Command.ReportSigned(LINEAGE, "alice", "kept ours"));
+                new StateCommand.ReportBegin(
+                        "l1", id(6), report.size(), ClusterState.sha256(report)));
+        all.put("report-chunk", new StateCommand.ReportChunk(id(6), 0, report));
+        all.put("report-end", new StateCommand.ReportEnd(id(6)));
+        all.put("report-signed", new StateCommand.ReportSigned(LINEAGE, "alice", "kept ours"));
         all.put(
                 "deeds-noted",
-                new Command.DeedsNoted(
+                new StateCommand.DeedsNoted(
                         "l1",
                         List.of(
                                 new NotedDeed(
@@ -289,10 +300,10 @@ public final class Samples {
     }
 
     /** The piece of {@link #completed} expires. */
-    public static Command.Expire expire(long job) {
-        return new Command.Expire(
+    public static StateCommand.Expire expire(long job) {
+        return new StateCommand.Expire(
                 List.of(
-                        new Command.Expiring(
+                        new StateCommand.Expiring(
                                 id(job + 1000),
                                 chunk((int) job),
                                 id(10),
@@ -302,23 +313,23 @@ public final class Samples {
     }
 
     /** The same piece expires at one site. */
-    public static Command.Expire expireAt(long job, Site site) {
-        return new Command.Expire(expire(job).pieces(), "retention", Optional.of(site));
+    public static StateCommand.Expire expireAt(long job, Site site) {
+        return new StateCommand.Expire(expire(job).pieces(), "retention", Optional.of(site));
     }
 
-    public static Command.HoldAdd hold(long hold, long piece) {
-        return new Command.HoldAdd(
+    public static StateCommand.HoldAdd hold(long hold, long piece) {
+        return new StateCommand.HoldAdd(
                 id(hold), Optional.of(id(piece)), Optional.empty(), "alice", "lawsuit");
     }
 
-    public static Command.GcBegin gcBegin(long run) {
-        return new Command.GcBegin(
+    public static StateCommand.GcBegin gcBegin(long run) {
+        return new StateCommand.GcBegin(
                 id(run), Endpoint.of("127.10.11.44", 6543), Site.DR, GcRun.Work.MARK, "l1");
     }
 
     /** One item of each kind. */
-    public static ReturnReport report() {
-        return new ReturnReport(
+    public static DivergenceReport report() {
+        return new DivergenceReport(
                 LINEAGE,
                 FIRST,
                 77,
@@ -356,7 +367,7 @@ public final class Samples {
     }
 
     public static JobRecord recovered(long job) {
-        Command.JobEnded end = completed(job);
+        StateCommand.JobEnded end = completed(job);
         return new JobRecord(
                 job(job),
                 "backup",

@@ -1,8 +1,8 @@
 package io.holdfast.objectstore;
 
+import io.holdfast.chunk.bucket.AccessKeySource;
 import io.holdfast.chunk.bucket.Bucket;
 import io.holdfast.chunk.bucket.BucketSettings;
-import io.holdfast.chunk.bucket.KeySource;
 import java.io.ByteArrayInputStream;
 import java.io.IOException;
 import java.io.InterruptedIOException;
@@ -60,13 +60,13 @@ final class S3Bucket implements Bucket {
     private final S3Client s3;
     private final BucketSettings settings;
     private final String name;
-    private final Meter meter;
+    private final S3RequestMeter meter;
 
     private volatile @Nullable Kind kind;
     private volatile boolean conditional = true;
     private volatile boolean listsWrittenIds = true;
 
-    S3Bucket(S3Client s3, BucketSettings settings, Meter meter) {
+    S3Bucket(S3Client s3, BucketSettings settings, S3RequestMeter meter) {
         this.s3 = s3;
         this.settings = settings;
         this.name = settings.location().bucket();
@@ -81,7 +81,7 @@ final class S3Bucket implements Bucket {
         try {
             return call.run();
         } catch (RuntimeException e) {
-            if (e instanceof S3Exception answer && ABSENT.contains(Words.code(answer))) {
+            if (e instanceof S3Exception answer && ABSENT.contains(S3ErrorMessages.code(answer))) {
                 throw new NoSuchFileException("is gone from " + settings.location());
             }
             meter.failed();
@@ -89,7 +89,9 @@ final class S3Bucket implements Bucket {
             throw new IOException(
                     "Could not %s %s: %s"
                             .formatted(
-                                    what, settings.location(), Words.why(e, settings, permission)));
+                                    what,
+                                    settings.location(),
+                                    S3ErrorMessages.why(e, settings, permission)));
         }
     }
 
@@ -134,8 +136,10 @@ final class S3Bucket implements Bucket {
     }
 
     @Override
-    public KeySource keySource() {
-        return settings.credentials().isPresent() ? KeySource.FILE : MachineKey.source();
+    public AccessKeySource keySource() {
+        return settings.credentials().isPresent()
+                ? AccessKeySource.FILE
+                : AmbientCredentials.source();
     }
 
     private boolean keepsVersions() {
@@ -151,7 +155,9 @@ final class S3Bucket implements Bucket {
             var lock = s3.getObjectLockConfiguration(r -> r.bucket(name)).objectLockConfiguration();
             return lock != null && lock.objectLockEnabled() == ObjectLockEnabled.ENABLED;
         } catch (S3Exception e) {
-            return falseIf(e.statusCode() == NOT_IMPLEMENTED || NO_LOCK.contains(Words.code(e)), e);
+            return falseIf(
+                    e.statusCode() == NOT_IMPLEMENTED || NO_LOCK.contains(S3ErrorMessages.code(e)),
+                    e);
         }
     }
 
@@ -164,7 +170,7 @@ final class S3Bucket implements Bucket {
 
     /** Some servers take the condition of a put and write all the same, so the probe looks at what has become of it. */
     @Override
-    public Abilities probe() throws IOException {
+    public Capabilities probe() throws IOException {
         boolean locks = hasObjectLock();
         String key = "probe/" + UUID.randomUUID();
         String id = call("write to", "s3:PutObject", () -> put(key, new byte[] {1}, false));
@@ -179,7 +185,7 @@ final class S3Bucket implements Bucket {
         for (Item probe : probes) {
             var _ = delete(probe.key(), probe.version());
         }
-        return new Abilities(conditional, locks);
+        return new Capabilities(conditional, locks);
     }
 
     private boolean refusesToWriteOver(String key) {
@@ -196,7 +202,7 @@ final class S3Bucket implements Bucket {
     // ---- writing
 
     @Override
-    public String create(String key, long bytes, Source source) throws IOException {
+    public String create(String key, long bytes, Content source) throws IOException {
         return call(
                 "write to",
                 "s3:PutObject",
@@ -218,7 +224,7 @@ final class S3Bucket implements Bucket {
     }
 
     /** A try before this one may have arrived without its answer; or a thief has guessed the key. Answers the version. */
-    private String requireSame(String key, HeadObjectResponse there, long bytes, Source source)
+    private String requireSame(String key, HeadObjectResponse there, long bytes, Content source)
             throws IOException {
         String version = written(version(there.versionId()));
         boolean same = there.contentLength() == bytes;
@@ -226,7 +232,7 @@ final class S3Bucket implements Bucket {
             same = Arrays.equals(read(key, version, at, PART_BYTES), part(source, at, bytes));
         }
         if (!same) {
-            throw new Taken(whole(key));
+            throw new KeyExists(whole(key));
         }
         return version;
     }
@@ -250,7 +256,7 @@ final class S3Bucket implements Bucket {
         return version(id);
     }
 
-    private static byte[] part(Source source, long offset, long all) throws IOException {
+    private static byte[] part(Content source, long offset, long all) throws IOException {
         byte[] part = new byte[(int) Math.min(PART_BYTES, all - offset)];
         source.read(offset, part);
         return part;
@@ -266,7 +272,7 @@ final class S3Bucket implements Bucket {
         return Base64.getEncoder().encodeToString(Md5Utils.computeMD5Hash(bytes));
     }
 
-    private String putInParts(String key, long bytes, Source source) throws IOException {
+    private String putInParts(String key, long bytes, Content source) throws IOException {
         String upload = s3.createMultipartUpload(r -> r.bucket(name).key(whole(key))).uploadId();
         try {
             List<CompletedPart> parts = sendParts(key, upload, bytes, source);
@@ -289,7 +295,7 @@ final class S3Bucket implements Bucket {
         }
     }
 
-    private List<CompletedPart> sendParts(String key, String upload, long bytes, Source source)
+    private List<CompletedPart> sendParts(String key, String upload, long bytes, Content source)
             throws IOException {
         List<Future<CompletedPart>> coming = new ArrayList<>();
         List<CompletedPart> parts = new ArrayList<>();
@@ -464,7 +470,7 @@ final class S3Bucket implements Bucket {
                                                 .retention())
                                 .map(ObjectLockRetention::retainUntilDate);
                     } catch (S3Exception e) {
-                        if (NO_LOCK.contains(Words.code(e))) {
+                        if (NO_LOCK.contains(S3ErrorMessages.code(e))) {
                             return Optional.empty();
                         }
                         throw e;

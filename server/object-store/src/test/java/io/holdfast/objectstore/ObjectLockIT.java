@@ -8,8 +8,8 @@ import io.holdfast.chunk.Samples;
 import io.holdfast.chunk.bucket.Bucket;
 import io.holdfast.chunk.bucket.BucketContractTest;
 import io.holdfast.chunk.bucket.BucketSettings;
-import io.holdfast.chunk.folder.BucketFetch;
-import io.holdfast.chunk.folder.BucketStore;
+import io.holdfast.chunk.folder.BucketAttachment;
+import io.holdfast.chunk.folder.BucketRecovery;
 import io.holdfast.chunk.folder.FolderChunkStore;
 import io.holdfast.chunk.folder.StoreReader;
 import io.holdfast.standard.CatalogRecord;
@@ -94,19 +94,19 @@ class ObjectLockIT extends BucketContractTest {
 
     @Test
     void idsThatNoListingHasAreNotKept() throws IOException {
-        try (Weather weather = new Weather(server.port)) {
-            Weather.Fault madeUp =
+        try (FaultProxy proxy = new FaultProxy(server.port)) {
+            FaultProxy.Fault madeUp =
                     (request, real) ->
                             real.apply(request)
                                     .replaceFirst("(?i)x-amz-version-id: ", "$0made-up-");
-            weather.next.addAll(Collections.nCopies(30, madeUp));
+            proxy.next.addAll(Collections.nCopies(30, madeUp));
             bucket.close();
             bucket =
                     S3Server.OPENER.open(
                             BucketSettings.parse(
                                     server.settings()
                                             .text()
-                                            .replace(":" + server.port, ":" + weather.port())));
+                                            .replace(":" + server.port, ":" + proxy.port())));
             assertThat(bucket.probe().locks()).isTrue();
 
             assertThat(read("a", create("a", "abc"), 0, 3)).isEqualTo("abc");
@@ -125,7 +125,7 @@ class ObjectLockIT extends BucketContractTest {
         fields.put(PolicyResource.LOCK, "P30D");
         byte[] piece = Samples.like(header, record.with(record.sizeBytes(), fields), false).frame();
         Path folder = temp.resolve("store");
-        BucketStore.attach(folder, settings, Bucket.Opener.INSTALLED);
+        BucketAttachment.attach(folder, settings, Bucket.Opener.INSTALLED);
         Files.writeString(folder.resolve(FolderChunkStore.RECORD), "the record");
         try (FolderChunkStore store =
                         FolderChunkStore.open(folder, new FolderChunkStore.Options(9000));
@@ -158,7 +158,7 @@ class ObjectLockIT extends BucketContractTest {
         }
         Path other = temp.resolve("other");
         assertThat(
-                        BucketFetch.into(other, settings, Instant.MAX, Bucket.Opener.INSTALLED)
+                        BucketRecovery.into(other, settings, Instant.MAX, Bucket.Opener.INSTALLED)
                                 .problems())
                 .isEmpty();
         assertThat(other.resolve(FolderChunkStore.RECORD)).hasContent("the record");

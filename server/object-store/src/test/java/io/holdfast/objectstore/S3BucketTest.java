@@ -17,14 +17,14 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** The adapter and a real server, with {@link Weather} between them. */
+/** The adapter and a real server, with {@link FaultProxy} between them. */
 @Tag("slow")
 @Tag("seldom")
 class S3BucketTest extends BucketContractTest {
     private static S3Server server;
 
     @TempDir Path folder;
-    private Weather weather;
+    private FaultProxy proxy;
     private Path key;
 
     @BeforeAll
@@ -39,16 +39,16 @@ class S3BucketTest extends BucketContractTest {
 
     @Override
     protected Bucket open() throws IOException {
-        weather = new Weather(server.port);
+        proxy = new FaultProxy(server.port);
         key =
                 Files.writeString(
                         folder.resolve("key"), S3Server.keyText(S3Server.ID, S3Server.SECRET));
-        return S3Server.OPENER.open(S3Server.settings("backups", weather.port(), key));
+        return S3Server.OPENER.open(S3Server.settings("backups", proxy.port(), key));
     }
 
     @AfterEach
     void calm() throws IOException {
-        weather.close();
+        proxy.close();
     }
 
     @Override
@@ -67,46 +67,46 @@ class S3BucketTest extends BucketContractTest {
 
     @Test
     void aShortStormIsSatOutAndALongOneIsTold() throws IOException {
-        weather.next.addAll(Collections.nCopies(3, Weather.error(500, "InternalError")));
-        weather.next.addAll(Collections.nCopies(3, Weather.error(503, "SlowDown")));
+        proxy.next.addAll(Collections.nCopies(3, FaultProxy.error(500, "InternalError")));
+        proxy.next.addAll(Collections.nCopies(3, FaultProxy.error(503, "SlowDown")));
         String version = create("a", "abc");
         assertThat(bucket.traffic()).isEqualTo(new Bucket.Traffic(7, 6, 3, 0));
-        weather.next.addAll(Collections.nCopies(8, Weather.error(503, "SlowDown")));
+        proxy.next.addAll(Collections.nCopies(8, FaultProxy.error(503, "SlowDown")));
         assertFails(() -> read("a", version, 0, 3), "asks for fewer requests (503 SlowDown)");
-        assertThat(weather.next).as("seven tries").hasSize(1);
+        assertThat(proxy.next).as("seven tries").hasSize(1);
         assertThat(read("a", version, 0, 3)).isEqualTo("abc");
     }
 
     @Test
     void aPutWhoseAnswerIsLostCountsOnce() throws IOException {
-        weather.next.add((request, real) -> real.apply(request).substring(0, 0));
+        proxy.next.add((request, real) -> real.apply(request).substring(0, 0));
         assertThat(read("a", create("a", "abc"), 0, 3)).isEqualTo("abc");
     }
 
     @Test
     void bytesThatChangeOnTheirWayAreNotStored() throws IOException {
-        weather.next.addAll(
+        proxy.next.addAll(
                 Collections.nCopies(
                         7, (request, real) -> real.apply(request.replace("\nabc", "\nabd"))));
         assertFails(() -> create("a", "abc"), "Could not write to s3://backups/");
-        weather.next.clear();
+        proxy.next.clear();
         assertThat(list("")).isEmpty();
     }
 
     @Test
     void anAnswerThatBreaksOffOrHasAnotherRangeIsAskedForAgain() throws IOException {
         String version = create("a", "abcdef");
-        weather.next.add((request, real) -> real.apply(request).replaceFirst("d$", ""));
-        weather.next.add(
+        proxy.next.add((request, real) -> real.apply(request).replaceFirst("d$", ""));
+        proxy.next.add(
                 (_, _) -> "HTTP/1.1 200 OK\r\nConnection: close\r\nContent-Length: 2\r\n\r\nab");
         assertThat(read("a", version, 1, 3)).isEqualTo("bcd");
     }
 
     @Test
     void aServerThatIgnoresConditionsIsFoundOut() throws IOException {
-        Weather.Fault passes = (request, real) -> real.apply(request);
-        weather.next.addAll(Collections.nCopies(2, passes));
-        weather.next.add(
+        FaultProxy.Fault passes = (request, real) -> real.apply(request);
+        proxy.next.addAll(Collections.nCopies(2, passes));
+        proxy.next.add(
                 (_, _) -> "HTTP/1.1 200 OK\r\nConnection: close\r\nContent-Length: 0\r\n\r\n");
         assertThat(bucket.probe().conditionalPuts()).isFalse();
     }
@@ -114,7 +114,7 @@ class S3BucketTest extends BucketContractTest {
     @Test
     void aKeyThatEndsIsToldAndANewOneCountsAtOnce() throws IOException {
         String version = create("a", "abc");
-        weather.next.add(Weather.error(400, "ExpiredToken"));
+        proxy.next.add(FaultProxy.error(400, "ExpiredToken"));
         assertFails(() -> read("a", version, 0, 3), "the key in " + key + " has ended");
         Files.writeString(key, S3Server.keyText(S3Server.ID, "the-keys-other"));
         assertFails(

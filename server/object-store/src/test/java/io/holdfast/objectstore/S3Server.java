@@ -26,7 +26,7 @@ public final class S3Server implements AutoCloseable {
     static final String SECRET = "the-keys-secret";
 
     /** Hardly pauses between its tries. */
-    public static final Bucket.Opener OPENER = new S3Opener(Duration.ofMillis(1));
+    public static final Bucket.Opener OPENER = new S3BucketFactory(Duration.ofMillis(1));
 
     final int port;
     private final Path key;
@@ -198,7 +198,7 @@ public final class S3Server implements AutoCloseable {
                 .endpointOverride(URI.create("http://127.0.0.1:" + port))
                 .forcePathStyle(true)
                 .region(Region.US_EAST_1)
-                .credentialsProvider(new KeyFile(key))
+                .credentialsProvider(new AccessKeyFile(key))
                 .build();
     }
 

@@ -1,7 +1,7 @@
 package io.holdfast.grid;
 
-import io.holdfast.common.Alarms;
-import io.holdfast.storage.grid.Grid;
+import io.holdfast.common.SecurityAlarms;
+import io.holdfast.storage.grid.ComputeGrid;
 import io.holdfast.transport.tls.TlsMaterial;
 import java.io.IOException;
 import java.net.InetAddress;
@@ -37,7 +37,7 @@ import org.slf4j.LoggerFactory;
  * it has failed or takes too long to start, when the others have dropped it, when somebody whom it let in belongs no more, and when the grid is split. Ignite
  * never joins two grids again; here, who can reach a member of a lower name than any in its own grid goes over to that one.
  */
-final class IgniteGrid implements Grid {
+final class IgniteGrid implements ComputeGrid {
     private static final Logger LOG = LoggerFactory.getLogger(IgniteGrid.class);
     private static final Duration LOOK = Duration.ofSeconds(1);
     private static final int KNOCK_MILLIS = 1_000;
@@ -56,13 +56,13 @@ final class IgniteGrid implements Grid {
     private final String self;
     private final Path work;
     private final Answers answers;
-    private final Alarms alarms;
+    private final SecurityAlarms alarms;
     private final int startLooks;
     private final Map<String, List<InetAddress>> addresses = new ConcurrentHashMap<>();
     private final CountDownLatch closed = new CountDownLatch(1);
     private final Thread keeper = Thread.ofPlatform().name("grid").daemon().unstarted(this::keep);
     private volatile SortedMap<String, String> hosts;
-    private volatile @Nullable Life life;
+    private volatile @Nullable IgniteLifecycle lifecycle;
 
     // The keeper's own.
     private int patience = PATIENCE;
@@ -73,7 +73,7 @@ final class IgniteGrid implements Grid {
             Map<String, String> hosts,
             Path work,
             Answers answers,
-            Alarms alarms,
+            SecurityAlarms alarms,
             int startLooks) {
         this.tls = tls;
         this.self = tls.identity().id();
@@ -116,22 +116,23 @@ final class IgniteGrid implements Grid {
 
     /** The life of one Ignite node. @return why it has ended */
     private String live() throws IOException {
-        Door door = new Door(tls, member -> hosts.containsKey(member), alarms);
+        GridPeerVerifier verifier =
+                new GridPeerVerifier(tls, member -> hosts.containsKey(member), alarms);
         AtomicReference<@Nullable String> failure = new AtomicReference<>();
         Consumer<String> failed = why -> failure.compareAndSet(null, why);
         Path folder = Files.createDirectories(work);
         resolve();
-        try (Porch porch =
-                        new Porch(
-                                door.context(),
+        try (GridListener listener =
+                        new GridListener(
+                                verifier.context(),
                                 hosts.getOrDefault(self, "localhost"),
                                 this::ofMember);
-                Life node =
-                        new Life(
-                                Settings.of(self, () -> hosts, folder, porch, failed),
+                IgniteLifecycle node =
+                        new IgniteLifecycle(
+                                IgniteConfigFactory.of(self, () -> hosts, folder, listener, failed),
                                 answers,
                                 failed)) {
-            life = node;
+            lifecycle = node;
             Set<String> told = Set.of();
             for (int apart = 0, looks = 1; rests(LOOK); looks++) {
                 if (failure.get() != null) {
@@ -139,9 +140,9 @@ final class IgniteGrid implements Grid {
                 }
                 resolve();
                 if (looks % ASK_WHY_EACH == PATIENCE) {
-                    tellWhoRefuses(porch);
+                    tellWhoRefuses(listener);
                 }
-                Optional<String> why = door.regret();
+                Optional<String> why = verifier.regret();
                 if (why.isPresent()) {
                     return why.get();
                 }
@@ -160,7 +161,7 @@ final class IgniteGrid implements Grid {
                 patience = present.containsAll(hosts.keySet()) ? PATIENCE : patience;
                 boolean split =
                         hosts.headMap(Collections.min(present)).values().stream()
-                                .anyMatch(host -> letsIn(porch, host));
+                                .anyMatch(host -> letsIn(listener, host));
                 apart = split ? apart + 1 : 0;
                 if (apart > patience) {
                     patience = Math.min(2 * patience, MOST_PATIENCE);
@@ -169,7 +170,7 @@ final class IgniteGrid implements Grid {
             }
             return "this storage needs it no more";
         } finally {
-            life = null;
+            lifecycle = null;
         }
     }
 
@@ -190,14 +191,14 @@ final class IgniteGrid implements Grid {
         return addresses.values().stream().anyMatch(ofHost -> ofHost.contains(address));
     }
 
-    private void tellWhoRefuses(Porch porch) {
+    private void tellWhoRefuses(GridListener listener) {
         Map<String, String> absent = new TreeMap<>(hosts);
         absent.keySet().removeAll(present());
         absent.forEach((member, host) ->
                 Thread.startVirtualThread(() -> {
                     try {
-                        porch.dial(host, PORT, KNOCK_MILLIS).close();
-                    } catch (Porch.Refused e) {
+                        listener.dial(host, PORT, KNOCK_MILLIS).close();
+                    } catch (GridListener.Refused e) {
                         LOG.warn(
                                 "Storage {} is not in this member's grid: {}. It lets in only the addresses that it finds for {}. If this lasts, see its log and docs/ports.md",
                                 member,
@@ -210,8 +211,8 @@ final class IgniteGrid implements Grid {
     }
 
     /** Whether a member's grid is there, and takes this one's certificate: who refuses it says so at once. */
-    private boolean letsIn(Porch porch, String host) {
-        try (SSLSocket socket = porch.dial(host, PORT, KNOCK_MILLIS)) {
+    private boolean letsIn(GridListener listener, String host) {
+        try (SSLSocket socket = listener.dial(host, PORT, KNOCK_MILLIS)) {
             try {
                 return socket.getInputStream().read() >= 0;
             } catch (SocketTimeoutException waitsForUs) {
@@ -232,7 +233,7 @@ final class IgniteGrid implements Grid {
     }
 
     @Nullable Ignite ignite() {
-        Life now = life;
+        IgniteLifecycle now = lifecycle;
         return now == null ? null : now.node();
     }
 

@@ -1,6 +1,6 @@
 package io.holdfast.grid;
 
-import io.holdfast.storage.grid.Grid;
+import io.holdfast.storage.grid.ComputeGrid;
 import java.io.BufferedOutputStream;
 import java.io.DataInputStream;
 import java.io.DataOutputStream;
@@ -33,31 +33,34 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Carries Ignite's messages over the {@link Porch}'s connections, because Ignite's own carrier must have a port for itself. There is
+ * Ignite's communication SPI over the {@link GridListener}'s connections, since the built-in one needs its own port. There is
  * one connection for each direction: it begins with the ids of both nodes, the receiver says one byte, and then come messages, each
  * behind its length. Nothing is sent twice: a node that loses its way to another that stays in the grid has failed. Thread-safe.
  */
 @IgniteSpiMultipleInstancesSupport(true)
 final class Post extends IgniteSpiAdapter implements CommunicationSpi<Message> {
     private static final Logger LOG = LoggerFactory.getLogger(Post.class);
-    private static final int PORT = Grid.PORT + 1;
-    private static final int MOST_BYTES = 2 * Grid.MAX_BYTES;
+    private static final int PORT = ComputeGrid.PORT + 1;
+    private static final int MOST_BYTES = 2 * ComputeGrid.MAX_BYTES;
     private static final int MOST_QUEUED_BYTES = 4 * MOST_BYTES;
     private static final int WAIT_MILLIS = 5_000;
 
     /** Longer than the grid needs to see that a node has come, or is gone. */
     private static final Duration NEWS = Duration.ofSeconds(20);
 
-    private final Porch porch;
+    private final GridListener ports;
     private final Supplier<? extends Map<String, String>> hosts;
     private final Consumer<String> failed;
-    private final Map<UUID, Way> ways = new ConcurrentHashMap<>();
+    private final Map<UUID, Link> ways = new ConcurrentHashMap<>();
     private volatile @Nullable CommunicationListener<Message> listener;
     private volatile boolean ready;
     private volatile boolean stopped;
 
-    Post(Porch porch, Supplier<? extends Map<String, String>> hosts, Consumer<String> failed) {
-        this.porch = porch;
+    Post(
+            GridListener ports,
+            Supplier<? extends Map<String, String>> hosts,
+            Consumer<String> failed) {
+        this.ports = ports;
         this.hosts = hosts;
         this.failed = failed;
     }
@@ -65,7 +68,7 @@ final class Post extends IgniteSpiAdapter implements CommunicationSpi<Message> {
     @Override
     public void spiStart(@Nullable String name) {
         try {
-            var _ = porch.listen(PORT, this::receive);
+            var _ = ports.listen(PORT, this::receive);
         } catch (IOException e) {
             throw new IgniteSpiException(e);
         }
@@ -107,15 +110,15 @@ final class Post extends IgniteSpiAdapter implements CommunicationSpi<Message> {
             throw new IgniteSpiException("Storage " + to.consistentId() + " is not in the grid");
         }
         byte[] bytes = letters().write(message);
-        Way way = ways.computeIfAbsent(to.id(), _ -> new Way(to).start());
+        Link way = ways.computeIfAbsent(to.id(), _ -> new Link(to).start());
         if (bytes.length > MOST_BYTES || !way.room.tryAcquire(bytes.length)) {
             throw new IgniteSpiException("Too much waits for storage " + to.consistentId());
         }
         way.queue.add(bytes);
     }
 
-    private Letters letters() {
-        return new Letters(getSpiContext().messageFactory());
+    private IgniteMessageCodec letters() {
+        return new IgniteMessageCodec(getSpiContext().messageFactory());
     }
 
     private void receive(SSLSocket socket) {
@@ -165,18 +168,18 @@ final class Post extends IgniteSpiAdapter implements CommunicationSpi<Message> {
     }
 
     /** To one node, for as long as that is in the grid. */
-    private final class Way {
+    private final class Link {
         private final UUID to;
         private final String member;
         private final BlockingQueue<byte[]> queue = new LinkedBlockingQueue<>();
         private final Semaphore room = new Semaphore(MOST_QUEUED_BYTES);
 
-        Way(ClusterNode node) {
+        Link(ClusterNode node) {
             to = node.id();
             member = node.consistentId().toString();
         }
 
-        Way start() {
+        Link start() {
             Thread.startVirtualThread(this::run);
             return this;
         }
@@ -229,7 +232,7 @@ final class Post extends IgniteSpiAdapter implements CommunicationSpi<Message> {
             for (UUID id : new UUID[] {getSpiContext().localNode().id(), to}) {
                 ids.putLong(id.getMostSignificantBits()).putLong(id.getLeastSignificantBits());
             }
-            SSLSocket socket = porch.dial(host, PORT, WAIT_MILLIS);
+            SSLSocket socket = ports.dial(host, PORT, WAIT_MILLIS);
             try {
                 socket.getOutputStream().write(ids.array());
                 if (socket.getInputStream().read() < 0) {
@@ -237,7 +240,7 @@ final class Post extends IgniteSpiAdapter implements CommunicationSpi<Message> {
                 }
                 return socket;
             } catch (IOException e) {
-                Porch.shut(socket);
+                GridListener.shut(socket);
                 throw e;
             }
         }

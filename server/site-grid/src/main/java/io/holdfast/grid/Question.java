@@ -1,7 +1,7 @@
 package io.holdfast.grid;
 
-import io.holdfast.common.OneLine;
-import io.holdfast.storage.grid.Grid;
+import io.holdfast.common.LogSanitizer;
+import io.holdfast.storage.grid.ComputeGrid;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
@@ -11,12 +11,12 @@ import java.util.concurrent.ExecutionException;
 import org.apache.ignite.Ignition;
 import org.apache.ignite.lang.IgniteCallable;
 
-/** The one job that members run at each other: bytes go there, and bytes come back, behind one that says whether they are an answer. */
+/** The only Ignite job that members run at each other: it takes bytes, and returns bytes behind one that says whether they are an answer. */
 final class Question implements IgniteCallable<byte[]> {
     /** As in release 0.2, whose members may still send this class. */
     private static final long serialVersionUID = 3400916692927542150L;
 
-    /** Under which a member's {@link Grid.Answers} stand in its node's own map. */
+    /** Under which a member's {@link ComputeGrid.Answers} stand in its node's own map. */
     static final String ANSWERS = "answers";
 
     private static final byte ANSWERED = 1;
@@ -32,13 +32,13 @@ final class Question implements IgniteCallable<byte[]> {
     @Override
     public byte[] call() throws InterruptedException, ExecutionException {
         Object answers = Ignition.localIgnite().cluster().nodeLocalMap().get(ANSWERS);
-        return answers instanceof Grid.Answers known
+        return answers instanceof ComputeGrid.Answers known
                 ? answeredBy(known).get()
                 : failed("it is starting");
     }
 
     /** On a thread of its own: Ignite interrupts a job that is given up, and that would close the files of a store. */
-    CompletableFuture<byte[]> answeredBy(Grid.Answers answers) {
+    CompletableFuture<byte[]> answeredBy(ComputeGrid.Answers answers) {
         return CompletableFuture.supplyAsync(
                 () -> {
                     try {
@@ -51,7 +51,7 @@ final class Question implements IgniteCallable<byte[]> {
     }
 
     static byte[] requireSmall(byte[] message) throws IOException {
-        if (message.length > Grid.MAX_BYTES) {
+        if (message.length > ComputeGrid.MAX_BYTES) {
             throw new IOException(message.length + " bytes are more than a grid carries");
         }
         return message;
@@ -70,7 +70,8 @@ final class Question implements IgniteCallable<byte[]> {
         byte[] rest =
                 requireSmall(Arrays.copyOfRange(reply, Math.min(1, reply.length), reply.length));
         if (reply.length == 0 || reply[0] != ANSWERED) {
-            throw new IOException(OneLine.of(new String(rest, StandardCharsets.UTF_8), MAX_REASON));
+            throw new IOException(
+                    LogSanitizer.of(new String(rest, StandardCharsets.UTF_8), MAX_REASON));
         }
         return rest;
     }

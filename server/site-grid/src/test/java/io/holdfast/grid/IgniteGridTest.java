@@ -8,8 +8,8 @@ import ch.qos.logback.classic.Level;
 import ch.qos.logback.classic.Logger;
 import ch.qos.logback.classic.spi.ILoggingEvent;
 import ch.qos.logback.core.AppenderBase;
-import io.holdfast.storage.grid.Grid;
-import io.holdfast.storage.grid.Grids;
+import io.holdfast.storage.grid.ComputeGrid;
+import io.holdfast.storage.grid.GridEngine;
 import io.holdfast.transport.auth.CertificateAuthority;
 import io.holdfast.transport.tls.ConnectionLimiter;
 import io.holdfast.transport.tls.PeerIdentity;
@@ -70,7 +70,7 @@ class IgniteGridTest {
     private static volatile boolean ran;
 
     private final CertificateAuthority issuer = issuer();
-    private final List<Grid> grids = new ArrayList<>();
+    private final List<ComputeGrid> grids = new ArrayList<>();
     private final List<String> alarms = new CopyOnWriteArrayList<>();
     @TempDir Path folder;
 
@@ -84,21 +84,21 @@ class IgniteGridTest {
         return TlsMaterial.of(issuer.enrol(role, id, YEAR, List.of()), InstantSource.system());
     }
 
-    private Grid start(String name, Map<String, String> hosts) throws Exception {
+    private ComputeGrid start(String name, Map<String, String> hosts) throws Exception {
         return start(identity(PeerIdentity.STORAGE, name), hosts);
     }
 
-    private Grid start(TlsMaterial tls, Map<String, String> hosts) throws Exception {
+    private ComputeGrid start(TlsMaterial tls, Map<String, String> hosts) throws Exception {
         String name = tls.identity().id();
-        Grid.Answers answers =
+        ComputeGrid.Answers answers =
                 question -> {
                     if (question.length == 0) {
                         throw new IOException("nothing was asked");
                     }
                     return (name + " heard " + new String(question, UTF_8)).getBytes(UTF_8);
                 };
-        Grid grid =
-                Grids.load()
+        ComputeGrid grid =
+                GridEngine.load()
                         .start(
                                 tls,
                                 hosts,
@@ -111,10 +111,10 @@ class IgniteGridTest {
 
     @AfterEach
     void close() {
-        grids.forEach(Grid::close);
+        grids.forEach(ComputeGrid::close);
     }
 
-    private static String ask(Grid grid, String member) {
+    private static String ask(ComputeGrid grid, String member) {
         return grid.ask(member, "you".getBytes(UTF_8), LIMIT)
                 .handle((said, failure) ->
                         failure == null ? new String(said, UTF_8) : failure.getMessage())
@@ -128,15 +128,15 @@ class IgniteGridTest {
         }
     }
 
-    private static void awaitAnswer(Grid grid, String member) throws Exception {
+    private static void awaitAnswer(ComputeGrid grid, String member) throws Exception {
         await(() -> ask(grid, member).equals(member + " heard you"));
     }
 
     @Test
     void partsThatBeganApartBecomeOneAndAnswerWhereTheyAre() throws Exception {
-        Grid a = start("a", Map.of("a", A));
-        Grid b = start("b", Map.of("b", THREE.get("b"), "c", THREE.get("c")));
-        Grid c = start("c", Map.of("b", THREE.get("b"), "c", THREE.get("c")));
+        ComputeGrid a = start("a", Map.of("a", A));
+        ComputeGrid b = start("b", Map.of("b", THREE.get("b"), "c", THREE.get("c")));
+        ComputeGrid c = start("c", Map.of("b", THREE.get("b"), "c", THREE.get("c")));
         awaitAnswer(b, "c");
         assertThat(ask(b, "a")).contains("Storage a has not answered: it is not in the grid");
 
@@ -144,13 +144,13 @@ class IgniteGridTest {
         await(() -> a.present().equals(THREE.keySet()));
         awaitAnswer(a, "b");
         awaitAnswer(c, "a");
-        String much = "x".repeat(Grid.MAX_BYTES - 100);
+        String much = "x".repeat(ComputeGrid.MAX_BYTES - 100);
         assertThat(c.ask("a", much.getBytes(UTF_8), LIMIT).get())
                 .isEqualTo(("a heard " + much).getBytes(UTF_8));
         assertThat(ask(c, "c")).isEqualTo("c heard you");
         assertThatThrownBy(() -> c.ask("a", new byte[0], LIMIT).get())
                 .hasMessageContaining("nothing was asked");
-        assertThatThrownBy(() -> c.ask("a", new byte[Grid.MAX_BYTES + 1], LIMIT).get())
+        assertThatThrownBy(() -> c.ask("a", new byte[ComputeGrid.MAX_BYTES + 1], LIMIT).get())
                 .hasMessageContaining("more than a grid carries");
 
         a.close();
@@ -162,8 +162,8 @@ class IgniteGridTest {
     @Test
     void whoIsRevokedLosesTheConnectionsThatHeHas() throws Exception {
         TlsMaterial own = identity(PeerIdentity.STORAGE, "a");
-        Grid a = start(own, TWO);
-        Grid b = start("b", TWO);
+        ComputeGrid a = start(own, TWO);
+        ComputeGrid b = start("b", TWO);
         awaitAnswer(b, "a");
         Instant later = Instant.now().plusSeconds(60);
         own.obey(subject -> Optional.of(later).filter(_ -> subject.equals("storage/b")));
@@ -174,12 +174,12 @@ class IgniteGridTest {
     @Test
     void membersAloneGetInAndRunQuestionsAlone() throws Exception {
         Set<Integer> before = ports();
-        Grid a = start("a", TWO);
+        ComputeGrid a = start("a", TWO);
         start("b", TWO);
         awaitAnswer(a, "b");
         assertThat(ports())
                 .filteredOn(p -> !before.contains(p))
-                .containsOnly(Grid.PORT, Grid.PORT + 1);
+                .containsOnly(ComputeGrid.PORT, ComputeGrid.PORT + 1);
 
         SSLContext nobody = SSLContext.getInstance("TLS");
         nobody.init(
@@ -188,7 +188,7 @@ class IgniteGridTest {
                     identity("agent", "x").trustManager(Set.of("storage"))
                 },
                 null);
-        for (int port : List.of(Grid.PORT, Grid.PORT + 1)) {
+        for (int port : List.of(ComputeGrid.PORT, ComputeGrid.PORT + 1)) {
             assertThat(getsIn(identity("storage", "b").sslContext(PeerIdentity.PRODUCTION), port))
                     .isTrue();
             assertThat(getsIn(nobody, port)).as("without a certificate").isFalse();
@@ -289,7 +289,7 @@ class IgniteGridTest {
     void aFloodOfPlainConnectionsFillsNoHeap() throws Exception {
         start("a", Map.of("a", A));
         await(() -> {
-            try (Socket socket = new Socket(A, Grid.PORT + 1)) {
+            try (Socket socket = new Socket(A, ComputeGrid.PORT + 1)) {
                 return socket.isConnected();
             } catch (IOException notYet) {
                 return false;
@@ -298,7 +298,7 @@ class IgniteGridTest {
         long before = liveBytes();
         Deque<Socket> open = new ArrayDeque<>();
         for (int i = 0; i < 8_000; i++) {
-            Socket socket = new Socket(A, Grid.PORT + 1, InetAddress.getByName(A), 0);
+            Socket socket = new Socket(A, ComputeGrid.PORT + 1, InetAddress.getByName(A), 0);
             socket.setSoLinger(true, 0);
             open.add(socket);
             if (open.size() > 200) {
@@ -315,20 +315,20 @@ class IgniteGridTest {
     @Test
     @Timeout(300)
     void aMemberGetsInWhileSomebodyFloods() throws Exception {
-        Grid a = start("a", TWO);
+        ComputeGrid a = start("a", TWO);
         await(() -> ((IgniteGrid) a).ignite() != null);
         int before = files();
         AtomicBoolean going = new AtomicBoolean(true);
         AtomicLong made = new AtomicLong();
         List<Thread> floods = new ArrayList<>();
-        for (int port : List.of(Grid.PORT, Grid.PORT + 1)) {
+        for (int port : List.of(ComputeGrid.PORT, ComputeGrid.PORT + 1)) {
             for (String from : List.of(STRANGER, A)) {
                 floods.add(
                         Thread.ofPlatform().daemon().start(() -> flood(from, port, going, made)));
             }
         }
         try {
-            Grid b = start("b", TWO);
+            ComputeGrid b = start("b", TWO);
             awaitAnswer(a, "b");
             await(() -> {
                 assertThat(files() - before).isLessThan(1_200);
@@ -365,7 +365,7 @@ class IgniteGridTest {
                 // the next one
             }
         }
-        open.forEach(Porch::shut);
+        open.forEach(GridListener::shut);
     }
 
     private static int files() {
@@ -397,7 +397,7 @@ class IgniteGridTest {
     @Test
     void aMemberFromAnotherAddressIsRefusedAndBothSaySo() {
         hearing(lines -> {
-            Grid a = start("a", Map.of("a", A, "b", STRANGER));
+            ComputeGrid a = start("a", Map.of("a", A, "b", STRANGER));
             await(() -> ((IgniteGrid) a).ignite() != null);
             start("b", TWO);
             await(() ->
@@ -406,7 +406,7 @@ class IgniteGridTest {
                                     line.startsWith("Storage a is not in this member's grid")
                                             && line.contains("comes from " + B)));
             assertThat(lines).anyMatch(line -> line.startsWith("Refused " + B + " at port 9874"));
-            for (int port : List.of(Grid.PORT, Grid.PORT + 1)) {
+            for (int port : List.of(ComputeGrid.PORT, ComputeGrid.PORT + 1)) {
                 assertThat(
                                 getsIn(
                                         identity("storage", "b")
@@ -422,7 +422,7 @@ class IgniteGridTest {
     @Test
     void aNodeThatHangsWhileItStartsIsStoppedAndStartedAnew() {
         hearing(lines -> {
-            Grid a = start("a", TWO);
+            ComputeGrid a = start("a", TWO);
             await(() -> ((IgniteGrid) a).ignite() != null);
             // It joins, and then waits for an answer to a message that never leaves.
             Map<String, String> wrong = Map.of("a", STRANGER, "b", B, "z", A);
@@ -439,8 +439,8 @@ class IgniteGridTest {
             await(() -> a.present().contains("b"));
             await(() -> lines.stream().anyMatch(line -> line.contains("has not started in 10")));
             assertThat(lines).noneMatch(line -> line.contains("has not stopped"));
-            new ServerSocket(Grid.PORT, 1, InetAddress.getByName(B)).close();
-            new ServerSocket(Grid.PORT + 1, 1, InetAddress.getByName(B)).close();
+            new ServerSocket(ComputeGrid.PORT, 1, InetAddress.getByName(B)).close();
+            new ServerSocket(ComputeGrid.PORT + 1, 1, InetAddress.getByName(B)).close();
             b.members(TWO);
             awaitAnswer(b, "a");
         });

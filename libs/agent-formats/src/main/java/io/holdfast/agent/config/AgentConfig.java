@@ -1,6 +1,6 @@
 package io.holdfast.agent.config;
 
-import io.holdfast.common.FileAccess;
+import io.holdfast.common.FileAccessCheck;
 import io.holdfast.standard.Endpoint;
 import io.holdfast.standard.FormatException;
 import io.holdfast.standard.Json;
@@ -94,7 +94,7 @@ public record AgentConfig(
             throw new Invalid(
                     List.of(file + ": no such file; write one, or name another with --config"));
         } catch (AccessDeniedException e) {
-            throw new Invalid(List.of(FileAccess.explain(e)));
+            throw new Invalid(List.of(FileAccessCheck.explain(e)));
 
         } catch (IOException e) {
             throw new Invalid(List.of(file + ": cannot be read (" + e.getMessage() + ")"));

@@ -1,7 +1,7 @@
 package io.holdfast.agent.orders;
 
 import com.google.common.base.Ascii;
-import io.holdfast.common.PathText;
+import io.holdfast.common.PathEscaper;
 import io.holdfast.standard.FormatException;
 import io.holdfast.standard.Letters;
 import java.nio.charset.StandardCharsets;
@@ -12,7 +12,7 @@ import java.util.function.Function;
 /**
  * What somebody looks for. Plain text fits every name that contains it. With {@code *} (any signs) or {@code ?} (one
  * sign) the whole name must fit. With a slash, the path counts instead of the name. Upper and lower case are the same, and
- * so are the two ways to write an accent. Names are taken as {@link PathText} spells them.
+ * so are the two ways to write an accent. Names are taken as {@link PathEscaper} spells them.
  *
  * <p>No regular expression is made of it, so no pattern takes longer than its length times that of the name. Immutable.
  */
@@ -64,7 +64,7 @@ public final class NamePattern {
                 plain
                         ? Ascii.toLowerCase(
                                 new String(path, from, length - from, StandardCharsets.ISO_8859_1))
-                        : fold(PathText.of(Arrays.copyOfRange(path, from, length)));
+                        : fold(PathEscaper.of(Arrays.copyOfRange(path, from, length)));
         if (name.equals(text)) {
             return Fit.EXACTLY;
         }
@@ -105,13 +105,13 @@ public final class NamePattern {
     /**
      * Says how well absolute paths fit; the root's is empty.
      *
-     * @param exact whether the text is one path, as {@link PathText} spells it, and no {@link NamePattern}
+     * @param exact whether the text is one path, as {@link PathEscaper} spells it, and no {@link NamePattern}
      */
     public static Function<byte[], Fit> judge(String text, boolean exact) {
         if (!exact) {
             return new NamePattern(text)::fit;
         }
-        byte[] meant = PathText.readings(text.equals("/") ? "" : text).getFirst();
+        byte[] meant = PathEscaper.readings(text.equals("/") ? "" : text).getFirst();
         return path -> Arrays.equals(meant, path) ? Fit.EXACTLY : Fit.NOT;
     }
 }

@@ -3,8 +3,8 @@ package io.holdfast.agent.packages;
 import static java.nio.charset.StandardCharsets.UTF_8;
 
 import io.holdfast.common.DurableFile;
-import io.holdfast.common.OneLine;
-import io.holdfast.transport.join.Token;
+import io.holdfast.common.LogSanitizer;
+import io.holdfast.transport.join.JoinToken;
 import io.holdfast.transport.pki.Pem;
 import java.io.ByteArrayOutputStream;
 import java.io.EOFException;
@@ -38,7 +38,7 @@ import java.util.zip.ZipOutputStream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A package: a ZIP file with a {@link Manifest}, the method's files, a list of their digests as {@code sha256sum} prints
+ * A package: a ZIP file with a {@link PackageManifest}, the method's files, a list of their digests as {@code sha256sum} prints
  * it, and the vendor's signature of that list. Nothing is unpacked that the list does not name. For one thread.
  */
 public final class PackageFile implements AutoCloseable {
@@ -56,7 +56,7 @@ public final class PackageFile implements AutoCloseable {
     private final byte[] list;
     private final byte[] signature;
     private final Map<String, String> digests = new LinkedHashMap<>();
-    private final Manifest manifest;
+    private final PackageManifest manifest;
 
     private PackageFile(ZipFile zip) throws IOException {
         this.zip = zip;
@@ -71,26 +71,26 @@ public final class PackageFile implements AutoCloseable {
                     || !isPath(parts.group(2))
                     || digests.put(parts.group(2), parts.group(1)) != null
                     || digests.size() > MAX_FILES) {
-                throw bad(SUMS + " has a wrong line: " + OneLine.of(line, 200));
+                throw bad(SUMS + " has a wrong line: " + LogSanitizer.of(line, 200));
             }
         }
         ByteArrayOutputStream text = new ByteArrayOutputStream();
-        var _ = copy(Manifest.FILE, text, Manifest.MAX_BYTES);
-        this.manifest = Manifest.parse(text.toString(UTF_8));
+        var _ = copy(PackageManifest.FILE, text, PackageManifest.MAX_BYTES);
+        this.manifest = PackageManifest.parse(text.toString(UTF_8));
         requireCode(manifest, digests.keySet());
     }
 
     /** What is wrong with a package. */
-    public static final class Bad extends IOException {
+    public static final class InvalidPackage extends IOException {
         private static final long serialVersionUID = 1;
 
-        private Bad(String why) {
+        private InvalidPackage(String why) {
             super(why);
         }
     }
 
-    private static Bad bad(String why) {
-        return new Bad(why);
+    private static InvalidPackage bad(String why) {
+        return new InvalidPackage(why);
     }
 
     /** Opens one, and reads its manifest. Who has signed it is not looked at. @throws Bad when it is none */
@@ -120,20 +120,21 @@ public final class PackageFile implements AutoCloseable {
                 && Stream.of(path.split("/", -1)).noneMatch(Set.of("", ".", "..")::contains);
     }
 
-    private static void requireCode(Manifest manifest, Set<String> files) throws Bad {
+    private static void requireCode(PackageManifest manifest, Set<String> files)
+            throws InvalidPackage {
         String first =
                 switch (manifest.code()) {
-                    case Manifest.Confined program -> program.command().getFirst();
-                    case Manifest.WholeAgent agent -> agent.command().getFirst();
-                    case Manifest.PartOfAgent _ -> Manifest.JAVA;
+                    case PackageManifest.Confined program -> program.command().getFirst();
+                    case PackageManifest.WholeAgent agent -> agent.command().getFirst();
+                    case PackageManifest.PartOfAgent _ -> PackageManifest.JAVA;
                 };
-        if (!first.equals(Manifest.JAVA) && !files.contains(first)) {
+        if (!first.equals(PackageManifest.JAVA) && !files.contains(first)) {
             throw bad("its program " + first + " is not among its files");
         }
     }
 
     /** What it says of itself. */
-    public Manifest manifest() {
+    public PackageManifest manifest() {
         return manifest;
     }
 
@@ -180,7 +181,7 @@ public final class PackageFile implements AutoCloseable {
         }
     }
 
-    private ZipEntry entry(String path) throws Bad {
+    private ZipEntry entry(String path) throws InvalidPackage {
         ZipEntry entry = zip.getEntry(path);
         if (entry == null) {
             throw bad("it lacks its file " + path);
@@ -228,7 +229,7 @@ public final class PackageFile implements AutoCloseable {
      * Makes a package of all files in a folder. A symlink counts as what it leads to.
      *
      * @param out is left open
-     * @throws Bad when the folder cannot be one, as when it holds a private key
+     * @throws InvalidPackage when the folder cannot be one, as when it holds a private key
      */
     public static void pack(Path folder, PrivateKey key, OutputStream out) throws IOException {
         SortedMap<String, Path> files = new TreeMap<>();
@@ -238,12 +239,13 @@ public final class PackageFile implements AutoCloseable {
         }
         files.keySet().removeAll(Set.of(SUMS, SIGNATURE));
         requireCode(
-                Manifest.parse(Files.readString(folder.resolve(Manifest.FILE))), files.keySet());
-        String secret = Token.digest(Pem.text(key));
+                PackageManifest.parse(Files.readString(folder.resolve(PackageManifest.FILE))),
+                files.keySet());
+        String secret = JoinToken.digest(Pem.text(key));
         StringBuilder list = new StringBuilder();
         ZipOutputStream zip = new ZipOutputStream(out);
         for (Map.Entry<String, Path> file : files.entrySet()) {
-            String digest = Token.digest(file.getValue());
+            String digest = JoinToken.digest(file.getValue());
             if (digest.equals(secret)) {
                 throw bad(file.getKey() + " is the private key; keep it outside the folder");
             }
@@ -257,7 +259,7 @@ public final class PackageFile implements AutoCloseable {
             Files.copy(file.getValue(), zip);
         }
         byte[] signed = list.toString().getBytes(UTF_8);
-        FileTime time = Files.getLastModifiedTime(folder.resolve(Manifest.FILE));
+        FileTime time = Files.getLastModifiedTime(folder.resolve(PackageManifest.FILE));
         zip.putNextEntry(new ZipEntry(SUMS).setLastModifiedTime(time));
         zip.write(signed);
         zip.putNextEntry(new ZipEntry(SIGNATURE).setLastModifiedTime(time));

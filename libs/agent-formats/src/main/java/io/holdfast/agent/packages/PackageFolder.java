@@ -2,9 +2,9 @@ package io.holdfast.agent.packages;
 
 import io.holdfast.chunk.StoreException;
 import io.holdfast.common.DurableFile;
-import io.holdfast.common.OneLine;
+import io.holdfast.common.LogSanitizer;
 import io.holdfast.standard.FormatException;
-import io.holdfast.transport.join.Token;
+import io.holdfast.transport.join.JoinToken;
 import java.io.IOException;
 import java.io.RandomAccessFile;
 import java.nio.file.Files;
@@ -37,7 +37,7 @@ public final class PackageFolder {
     /** Where a package is, or will be. @throws FormatException when that is no digest */
     public Path file(String sha256) {
         if (!sha256.matches(DIGEST)) {
-            throw new FormatException("digest", OneLine.of(sha256, 70), 0, "64 hex digits");
+            throw new FormatException("digest", LogSanitizer.of(sha256, 70), 0, "64 hex digits");
         }
         return folder.resolve(sha256);
     }
@@ -84,7 +84,7 @@ public final class PackageFolder {
             }
             out.getFD().sync();
         }
-        if (!Token.digest(unfinished).equals(sha256)) {
+        if (!JoinToken.digest(unfinished).equals(sha256)) {
             Files.delete(unfinished);
             throw new StoreException.Corrupt("The bytes that came are not package " + sha256);
         }
@@ -106,7 +106,7 @@ public final class PackageFolder {
 
     /** Reads a package through, and removes it when it is damaged. @return whether it is here and whole */
     public boolean proves(String sha256) throws IOException {
-        if (has(sha256) && !Token.digest(file(sha256)).equals(sha256)) {
+        if (has(sha256) && !JoinToken.digest(file(sha256)).equals(sha256)) {
             Files.deleteIfExists(file(sha256));
         }
         return has(sha256);

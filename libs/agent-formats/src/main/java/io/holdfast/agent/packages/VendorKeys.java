@@ -1,9 +1,9 @@
 package io.holdfast.agent.packages;
 
 import io.holdfast.standard.FormatException;
-import io.holdfast.transport.join.Token;
-import io.holdfast.transport.pki.Der;
-import io.holdfast.transport.pki.Keys;
+import io.holdfast.transport.join.JoinToken;
+import io.holdfast.transport.pki.DerValidator;
+import io.holdfast.transport.pki.EcKeys;
 import java.security.GeneralSecurityException;
 import java.security.KeyPair;
 import java.security.KeyPairGenerator;
@@ -33,7 +33,7 @@ public final class VendorKeys {
 
     /** The text of the file that a vendor publishes. */
     public static String pem(PublicKey key) {
-        return "-----BEGIN PUBLIC KEY-----\n" + Keys.print(key) + "\n-----END PUBLIC KEY-----\n";
+        return "-----BEGIN PUBLIC KEY-----\n" + EcKeys.print(key) + "\n-----END PUBLIC KEY-----\n";
     }
 
     /** The keys in such a file; a vendor who changes keys has two. @throws FormatException when it has none */
@@ -52,7 +52,7 @@ public final class VendorKeys {
     /** Reads base64 of X.509. @throws FormatException when it is no key of a vendor */
     static PublicKey key(String base64) {
         try {
-            return Der.publicKey(ALGORITHM, Base64.getDecoder().decode(base64));
+            return DerValidator.publicKey(ALGORITHM, Base64.getDecoder().decode(base64));
         } catch (GeneralSecurityException | RuntimeException e) {
             throw new FormatException("vendor's key", "(hidden)", 0, "a public key of Ed25519");
         }
@@ -60,7 +60,7 @@ public final class VendorKeys {
 
     /** What people compare: the SHA-256 of the key's line in its file. */
     public static String fingerprint(PublicKey key) {
-        return Token.digest(Keys.print(key));
+        return JoinToken.digest(EcKeys.print(key));
     }
 
     static byte[] sign(PrivateKey key, byte[] bytes) {

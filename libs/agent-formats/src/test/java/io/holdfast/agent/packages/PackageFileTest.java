@@ -5,8 +5,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.holdfast.chunk.StoreException;
-import io.holdfast.transport.join.Token;
-import io.holdfast.transport.pki.Keys;
+import io.holdfast.transport.join.JoinToken;
+import io.holdfast.transport.pki.EcKeys;
 import io.holdfast.transport.pki.Pem;
 import java.io.ByteArrayInputStream;
 import java.io.ByteArrayOutputStream;
@@ -105,7 +105,7 @@ class PackageFileTest {
                 .hasMessageContaining("acme.key is the private key");
         assertThatThrownBy(() ->
                         VendorKeys.ofPem(
-                                VendorKeys.pem(Keys.generate(new SecureRandom()).getPublic())))
+                                VendorKeys.pem(EcKeys.generate(new SecureRandom()).getPublic())))
                 .hasMessageContaining("Ed25519");
     }
 
@@ -113,11 +113,12 @@ class PackageFileTest {
     void aManifestSaysNothingThatWouldBeIgnored() throws IOException {
         String good = Files.readString(EXAMPLE.resolve("method.json"));
 
-        assertThatThrownBy(() -> Manifest.parse(good.replace("owners", "owner")))
+        assertThatThrownBy(() -> PackageManifest.parse(good.replace("owners", "owner")))
                 .hasMessageContaining("[owner]");
-        assertThatThrownBy(() -> Manifest.parse(good.replace("\"tar-method\"", "\"/bin/tar\"")))
+        assertThatThrownBy(
+                        () -> PackageManifest.parse(good.replace("\"tar-method\"", "\"/bin/tar\"")))
                 .hasMessageContaining("a file of the package");
-        assertThatThrownBy(() -> Manifest.parse(good.replace("\"stream\"", "\"class\"")))
+        assertThatThrownBy(() -> PackageManifest.parse(good.replace("\"stream\"", "\"class\"")))
                 .as("a class, or a program")
                 .hasMessageContaining("[program]");
     }
@@ -125,7 +126,7 @@ class PackageFileTest {
     @Test
     void aFolderTakesPartsTwiceAndNoWrongBytes() throws IOException {
         PackageFolder folder = new PackageFolder(dir.resolve("folder"));
-        String sha256 = Token.digest("abcd");
+        String sha256 = JoinToken.digest("abcd");
 
         assertThat(folder.receive(sha256, 4, 0, "ab".getBytes(UTF_8))).isEqualTo(2);
         assertThat(folder.receive(sha256, 4, 0, "ab".getBytes(UTF_8))).isEqualTo(2);

@@ -23,29 +23,29 @@ public interface Bucket extends Closeable {
     String NEWEST = "";
 
     /** Asks the server what it can do; writes and deletes a small object for that. */
-    Abilities probe() throws IOException;
+    Capabilities probe() throws IOException;
 
     /** Asks the server whether the bucket has object lock now; writes nothing. */
     boolean hasObjectLock() throws IOException;
 
     /** Where this process looks for the access key; asks the bucket nothing. */
-    KeySource keySource();
+    AccessKeySource keySource();
 
     /**
      * Writes a new object, whole or not at all; the server checks every byte against a checksum. Where the server
-     * has {@link Abilities#conditionalPuts}, an object that has this key stays as it is.
+     * has {@link Capabilities#conditionalPuts}, an object that has this key stays as it is.
      *
      * @return the version of the object that has the key, and these bytes
-     * @throws Taken when the object that stays has other bytes
+     * @throws KeyExists when the object that stays has other bytes
      */
-    String create(String key, long bytes, Source source) throws IOException;
+    String create(String key, long bytes, Content source) throws IOException;
 
     /** Somebody else has written an object with the key of a new one. */
-    final class Taken extends IOException {
+    final class KeyExists extends IOException {
         private static final long serialVersionUID = 1;
 
         /** Of this key. */
-        public Taken(String key) {
+        public KeyExists(String key) {
             super("Somebody else has written the object " + key + ": change the bucket's key");
         }
     }
@@ -77,7 +77,7 @@ public interface Bucket extends Closeable {
      * @param conditionalPuts it refuses to write over an object when it is told to
      * @param locks the bucket has object lock
      */
-    record Abilities(boolean conditionalPuts, boolean locks) {}
+    record Capabilities(boolean conditionalPuts, boolean locks) {}
 
     /**
      * One version of an object.
@@ -90,12 +90,12 @@ public interface Bucket extends Closeable {
     record Traffic(long requests, long failures, long bytesWritten, long bytesRead) {}
 
     /** The bytes of an object that is written; asked from one thread, by rising offset. */
-    interface Source {
+    interface Content {
         /** Fills {@code target} with the bytes from {@code offset} on. */
         void read(long offset, byte[] target) throws IOException;
 
         /** These bytes. */
-        static Source of(byte[] bytes) {
+        static Content of(byte[] bytes) {
             return (offset, target) ->
                     System.arraycopy(bytes, (int) offset, target, 0, target.length);
         }

@@ -1,6 +1,6 @@
 /**
  * What a store needs of object storage: the port {@code Bucket}, and the settings that lead to one. The adapter
- * for S3 is in the module {@code object-store}; {@code folder.BucketPackHome} is what keeps packs there.
+ * for S3 is in the module {@code object-store}; {@code folder.BucketPackBackend} is what keeps packs there.
  */
 @NullMarked
 package io.holdfast.chunk.bucket;

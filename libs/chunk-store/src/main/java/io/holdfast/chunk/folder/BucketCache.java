@@ -1,7 +1,7 @@
 package io.holdfast.chunk.folder;
 
 import io.holdfast.chunk.bucket.Bucket;
-import io.holdfast.chunk.folder.PackMap.Held;
+import io.holdfast.chunk.folder.PackLocationMap.ObjectVersion;
 import java.io.EOFException;
 import java.io.IOException;
 import java.util.ArrayList;
@@ -30,14 +30,14 @@ final class BucketCache {
     private static final int MAX_BLOCKS = 192;
     private static final int MAX_REQUESTS_AHEAD = 6;
 
-    private record Block(Held object, long number) {}
+    private record Block(ObjectVersion object, long number) {}
 
-    private final PackMaps.Work<Bucket> bucket;
+    private final PackLocationMaps.Work<Bucket> bucket;
     private final Semaphore ahead = new Semaphore(MAX_REQUESTS_AHEAD);
     private final Map<Block, CompletableFuture<byte[]>> blocks =
             new LinkedHashMap<>(16, 0.75f, true);
 
-    BucketCache(PackMaps.Work<Bucket> bucket) {
+    BucketCache(PackLocationMaps.Work<Bucket> bucket) {
         this.bucket = bucket;
     }
 
@@ -49,7 +49,7 @@ final class BucketCache {
      * @throws EOFException when it ends before these bytes do
      */
     void read(
-            Held object,
+            ObjectVersion object,
             long objectBytes,
             long offset,
             byte[] target,
@@ -73,7 +73,7 @@ final class BucketCache {
     }
 
     private synchronized List<CompletableFuture<byte[]>> ask(
-            Held object, long objectBytes, long first, long end, boolean readsOn) {
+            ObjectVersion object, long objectBytes, long first, long end, boolean readsOn) {
         long all = Math.ceilDiv(objectBytes, BLOCK_BYTES);
         boolean inOrder = readsOn && has(object, first - 1) && has(object, first - 2);
         long spanEnd = Math.min(all, Math.ceilDiv(end, SPAN) * SPAN);
@@ -94,12 +94,12 @@ final class BucketCache {
         return wanted.subList(0, (int) (end - first));
     }
 
-    private boolean has(Held object, long number) {
+    private boolean has(ObjectVersion object, long number) {
         return blocks.containsKey(new Block(object, number));
     }
 
     /** These blocks, there or coming; one request for each run of absent ones. */
-    private List<CompletableFuture<byte[]>> request(Held object, long first, long end) {
+    private List<CompletableFuture<byte[]>> request(ObjectVersion object, long first, long end) {
         List<CompletableFuture<byte[]>> wanted = new ArrayList<>();
         for (long number = first; number < end; ) {
             List<CompletableFuture<byte[]>> run = new ArrayList<>();
@@ -118,7 +118,7 @@ final class BucketCache {
         return wanted;
     }
 
-    private void fetch(Held object, long first, List<CompletableFuture<byte[]>> run) {
+    private void fetch(ObjectVersion object, long first, List<CompletableFuture<byte[]>> run) {
         try {
             byte[] bytes =
                     bucket.run()

@@ -6,7 +6,7 @@ import io.holdfast.chunk.FrameKind;
 import io.holdfast.chunk.LogPosition;
 import io.holdfast.chunk.folder.FrameTable.IdWords;
 import io.holdfast.chunk.folder.FrameTable.Row;
-import io.holdfast.chunk.folder.RunFile.Listing;
+import io.holdfast.chunk.folder.IndexRunFile.Listing;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.BitSet;
@@ -35,7 +35,7 @@ final class ChunkIndex {
     private static final int MOST_BYTES_EACH = 2;
 
     private final IndexTables tables;
-    private final RunFolder folder;
+    private final IndexRunFolder folder;
     private final List<Pack> packs = new ArrayList<>();
     private final BitSet pieces = new BitSet();
     private final BitSet damaged = new BitSet();
@@ -90,7 +90,7 @@ final class ChunkIndex {
     }
 
     /** An empty index, for which {@code runFrames} frames in the heap are worth a run. */
-    ChunkIndex(RunFolder folder, PackHome home, int runFrames) {
+    ChunkIndex(IndexRunFolder folder, PackBackend home, int runFrames) {
         this.folder = folder;
         this.tables = new IndexTables(folder, home, runFrames);
     }
@@ -115,14 +115,14 @@ final class ChunkIndex {
      * Takes in all packs of a store, each before {@code taker} is given it; their frames are not durable yet. Reads the
      * index of a pack only where no run has it. Called once, before all else.
      */
-    void load(FolderLoader found, FolderLoader.Taker taker) throws IOException {
-        NavigableMap<Integer, RunFile> runs = folder.open(found);
-        List<RunFile> all = List.copyOf(runs.values());
+    void load(FolderLoader found, FolderLoader.PackConsumer taker) throws IOException {
+        NavigableMap<Integer, IndexRunFile> runs = folder.open(found);
+        List<IndexRunFile> all = List.copyOf(runs.values());
         try {
             found.load(
                     runs.values().stream().flatMap(run -> run.summary().packs().stream()).toList(),
                     pack -> {
-                        RunFile run = runs.remove(pack.sequence());
+                        IndexRunFile run = runs.remove(pack.sequence());
                         if (run != null) {
                             add(run);
                         } else if (!pack.inRun() && pack.end() >= PackFormat.HEADER_BYTES) {
@@ -131,13 +131,13 @@ final class ChunkIndex {
                         taker.take(pack);
                     });
         } finally {
-            runs.values().forEach(RunFile::close);
+            runs.values().forEach(IndexRunFile::close);
         }
         // Last, so that nothing else that opening reads pushes them out.
-        all.forEach(RunFile::loadFilter);
+        all.forEach(IndexRunFile::loadFilter);
     }
 
-    private synchronized void add(RunFile run) {
+    private synchronized void add(IndexRunFile run) {
         tables.add(run);
         int first = size;
         run.summary().pieces().stream().forEach(place -> pieces.set(first + place));
@@ -272,12 +272,12 @@ final class ChunkIndex {
     }
 
     /** The visible frames between two positions. */
-    ChunkStore.Stretch stretch(LogPosition from, LogPosition to) {
+    ChunkStore.LogRange stretch(LogPosition from, LogPosition to) {
         return count(firstAfter(from), Math.min(durable(), firstAfter(to)));
     }
 
     /** The frames {@code [from, to)} that are not gone. Polls ask for them, so a whole pack counts by its sums. */
-    private ChunkStore.Stretch count(int from, int to) {
+    private ChunkStore.LogRange count(int from, int to) {
         long frames = 0;
         long frameBytes = 0;
         for (int n = from; n < to; ) {
@@ -298,7 +298,7 @@ final class ChunkIndex {
                 }
             }
         }
-        return new ChunkStore.Stretch(frames, frameBytes);
+        return new ChunkStore.LogRange(frames, frameBytes);
     }
 
     // ---- by id
@@ -382,7 +382,7 @@ final class ChunkIndex {
     }
 
     private Pack packOf(int number) {
-        return packs.get(Bisection.first(0, packs.size(), i -> packs.get(i).end > number));
+        return packs.get(BinarySearch.first(0, packs.size(), i -> packs.get(i).end > number));
     }
 
     /** The number that the id of this frame had before its damage was mended; its own if there was none. */
@@ -395,7 +395,7 @@ final class ChunkIndex {
         int first;
         int end;
         synchronized (this) {
-            int at = Bisection.first(0, packs.size(), i -> packs.get(i).sequence >= from.pack());
+            int at = BinarySearch.first(0, packs.size(), i -> packs.get(i).sequence >= from.pack());
             if (at == packs.size()) {
                 return size;
             }

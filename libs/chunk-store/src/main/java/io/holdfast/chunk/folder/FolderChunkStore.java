@@ -1,22 +1,21 @@
 package io.holdfast.chunk.folder;
 
 import io.holdfast.chunk.ChunkId;
-import io.holdfast.chunk.ChunkStore.Tailed;
+import io.holdfast.chunk.ChunkStore.TailEntry;
 import io.holdfast.chunk.ChunkStore.Usage;
-import io.holdfast.chunk.ClientView;
-import io.holdfast.chunk.ClosureProof;
+import io.holdfast.chunk.ClientFrameScope;
+import io.holdfast.chunk.CompletenessProof;
 import io.holdfast.chunk.EndedJobs;
 import io.holdfast.chunk.Frame;
 import io.holdfast.chunk.FrameKind;
+import io.holdfast.chunk.FrameRepairer;
 import io.holdfast.chunk.LogPosition;
-import io.holdfast.chunk.MendedFrames;
-import io.holdfast.chunk.Mender;
 import io.holdfast.chunk.PieceHeader;
-import io.holdfast.chunk.Pooling;
+import io.holdfast.chunk.PoolMembership;
+import io.holdfast.chunk.ReadRepairFrames;
 import io.holdfast.chunk.StoreException;
 import io.holdfast.chunk.bucket.Bucket;
-import io.holdfast.chunk.folder.PackHome.Stretch;
-import io.holdfast.chunk.gc.CollectedStore;
+import io.holdfast.chunk.gc.CollectableStore;
 import io.holdfast.chunk.gc.GcEffect;
 import io.holdfast.chunk.gc.GcEvent;
 import io.holdfast.chunk.gc.GcPlan;
@@ -39,15 +38,15 @@ import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The chunk store in a folder: one append log of frames, kept in the packs of a {@link PackHome}.
+ * The chunk store in a folder: one append log of frames, kept in the packs of a {@link PackBackend}.
  *
  * <pre>
- * STORE                     which incarnation this is ({@link StoreFile})
+ * STORE                     which incarnation this is ({@link StoreIdentityFile})
  * LOCK                      held while a process has the store open
  * packs/0000000001.pack     header, then frames ({@link PackFormat})
  * packs/0000000001.idx      what is in it ({@link PackIndexFile}); written when the pack is sealed
- * index/A-B.run             where each id stands ({@link RunFile}); made from those, and may be deleted
- * BUCKET                    where sealed packs go, if not on the disk ({@link BucketStore})
+ * index/A-B.run             where each id stands ({@link IndexRunFile}); made from those, and may be deleted
+ * BUCKET                    where sealed packs go, if not on the disk ({@link BucketAttachment})
  * </pre>
  *
  * <p><b>Appending</b> is the work of {@link PackWriter}. Readers, {@link #missing}, {@link #tail} and
@@ -69,7 +68,7 @@ import org.jspecify.annotations.Nullable;
  * A removed frame leaves its pack's index, and its bytes may become a hole of the file; no other
  * frame moves, so positions keep their meaning and readers are not disturbed. Which operations may run beside each other: all; the table is in {@code FORMAT.md}.
  */
-public final class FolderChunkStore implements CollectedStore {
+public final class FolderChunkStore implements CollectableStore {
 
     /**
      * How a store is kept; may change between two openings.
@@ -104,21 +103,21 @@ public final class FolderChunkStore implements CollectedStore {
     /** How the names begin of the files in a store's folder in which its node keeps the cluster's record. */
     public static final String RECORD = "RECORD";
 
-    private final PackHome home;
+    private final PackBackend home;
     private final UUID incarnation;
-    private final List<Finding> findings;
+    private final List<RecoveryFinding> findings;
     private final ChunkIndex index;
     private final FileStore fileStore;
-    private final ClosureProof proof = new ClosureProof();
-    private final FolderCollector collector;
+    private final CompletenessProof proof = new CompletenessProof();
+    private final FolderGcExecutor collector;
     private final FrameReader reader;
     private final PackWriter writer;
-    private final Optional<BucketMover> mover;
+    private final Optional<BucketUploader> mover;
 
-    private final News news = new News();
+    private final EarlyEventBuffer news = new EarlyEventBuffer();
 
-    private volatile @Nullable Mender mender;
-    private volatile Pooling pooling = Pooling.NONE;
+    private volatile @Nullable FrameRepairer repairer;
+    private volatile PoolMembership pooling = PoolMembership.NONE;
 
     /**
      * Opens the store in {@code folder}, or makes one when the folder is absent or empty.
@@ -128,25 +127,25 @@ public final class FolderChunkStore implements CollectedStore {
      * @throws StoreException.Failed when another process has it open
      */
     public static FolderChunkStore open(Path folder, Options options) throws IOException {
-        return open(folder, options, Disk.REAL);
+        return open(folder, options, DiskIo.REAL);
     }
 
-    static FolderChunkStore open(Path folder, Options options, Disk disk) throws IOException {
+    static FolderChunkStore open(Path folder, Options options, DiskIo disk) throws IOException {
         return open(folder, options, disk, Bucket.Opener.INSTALLED, InstantSource.system());
     }
 
     static FolderChunkStore open(
-            Path folder, Options options, Disk disk, Bucket.Opener buckets, InstantSource clock)
+            Path folder, Options options, DiskIo disk, Bucket.Opener buckets, InstantSource clock)
             throws IOException {
-        FormatOneStore.refuse(folder);
-        FolderPackHome files = new FolderPackHome(folder, disk);
+        LegacyStoreDetector.refuse(folder);
+        FolderPackBackend files = new FolderPackBackend(folder, disk);
         files.create();
         StoreLock storeLock = StoreLock.take(folder);
         try {
-            Files.deleteIfExists(folder.resolve(StoreFile.NAME + Disk.TEMPORARY));
+            Files.deleteIfExists(folder.resolve(StoreIdentityFile.NAME + DiskIo.TEMPORARY));
             files.removeTemporary();
             removeManifestCopies(folder.resolve("nodes"));
-            PackHome home = BucketStore.home(folder, disk, buckets, clock);
+            PackBackend home = BucketAttachment.home(folder, disk, buckets, clock);
             return new FolderChunkStore(folder, home, options, disk, storeLock);
         } catch (IOException | RuntimeException e) {
             storeLock.close();
@@ -174,11 +173,11 @@ public final class FolderChunkStore implements CollectedStore {
      * @throws StoreException.Corrupt as {@link #open}
      */
     public static Optional<UUID> findIncarnation(Path folder) throws IOException {
-        Optional<UUID> named = StoreFile.read(folder);
+        Optional<UUID> named = StoreIdentityFile.read(folder);
         if (named.isPresent()) {
             return named;
         }
-        try (PackHome home = BucketStore.home(folder)) {
+        try (PackBackend home = BucketAttachment.home(folder)) {
             return FolderLoader.look(folder, home).incarnation();
         }
     }
@@ -188,9 +187,9 @@ public final class FolderChunkStore implements CollectedStore {
      * comparing stores whose processes are gone, or are running. Nothing is changed. A running
      * store's frames that are not yet durable may be listed.
      */
-    public static List<Tailed> readInventory(Path folder) throws IOException {
-        List<Tailed> inventory = new ArrayList<>();
-        try (PackHome home = BucketStore.home(folder)) {
+    public static List<TailEntry> readInventory(Path folder) throws IOException {
+        List<TailEntry> inventory = new ArrayList<>();
+        try (PackBackend home = BucketAttachment.home(folder)) {
             FolderLoader.look(folder, home)
                     .load(
                             List.of(),
@@ -223,40 +222,40 @@ public final class FolderChunkStore implements CollectedStore {
     }
 
     private FolderChunkStore(
-            Path folder, PackHome home, Options options, Disk disk, StoreLock storeLock)
+            Path folder, PackBackend home, Options options, DiskIo disk, StoreLock storeLock)
             throws IOException {
         this.home = home;
         this.fileStore = Files.getFileStore(folder);
         FolderLoader found = FolderLoader.look(folder, home);
         this.incarnation = found.incarnation().orElseGet(UUID::randomUUID);
-        RunFolder runs = new RunFolder(folder, incarnation, disk, news);
+        IndexRunFolder runs = new IndexRunFolder(folder, incarnation, disk, news);
         this.index = new ChunkIndex(runs, home, options.runFrames());
         this.reader = new FrameReader(folder, index, home, proof);
         this.collector =
-                new FolderCollector(index, proof, this::read, folder, home, options.collection());
+                new FolderGcExecutor(index, proof, this::read, folder, home, options.collection());
         if (!found.hasStoreFile()) {
-            StoreFile.write(disk, folder, incarnation);
+            StoreIdentityFile.write(disk, folder, incarnation);
         }
         this.writer =
                 new PackWriter(
                         folder,
                         home,
                         incarnation,
-                        home instanceof BucketPackHome
-                                ? Math.min(options.packBytes(), BucketStore.PACK_BYTES)
+                        home instanceof BucketPackBackend
+                                ? Math.min(options.packBytes(), BucketAttachment.PACK_BYTES)
                                 : options.packBytes(),
                         index,
                         collector,
                         storeLock);
         this.mover =
-                home instanceof BucketPackHome sent
+                home instanceof BucketPackBackend sent
                         ? Optional.of(
-                                new BucketMover(
+                                new BucketUploader(
                                         folder,
                                         disk,
                                         sent,
                                         writer,
-                                        new PieceLocks(index, this::read, home)))
+                                        new ObjectLockPlanner(index, this::read, home)))
                         : Optional.empty();
         try {
             writer.recover(found);
@@ -281,12 +280,12 @@ public final class FolderChunkStore implements CollectedStore {
     }
 
     /** Who sends the sealed packs to the store's bucket, once it is started; empty for a store on disk. */
-    public Optional<BucketMover> bucket() {
+    public Optional<BucketUploader> bucket() {
         return mover;
     }
 
     /** What opening found and dealt with, oldest pack first; empty after a clean close. */
-    public List<Finding> findings() {
+    public List<RecoveryFinding> findings() {
         return findings;
     }
 
@@ -367,20 +366,20 @@ public final class FolderChunkStore implements CollectedStore {
     }
 
     @Override
-    public ClientView.Frames frames(UUID session) {
+    public ClientFrameScope.Frames frames(UUID session) {
         return new View(session);
     }
 
     @Override
-    public ClientView.Frames mendedFrames(UUID session, Mender.Budget budget) {
-        Mender with = mender;
-        ClientView.Frames view = frames(session);
-        return with == null ? view : new MendedFrames(view, with, budget);
+    public ClientFrameScope.Frames mendedFrames(UUID session, FrameRepairer.Budget budget) {
+        FrameRepairer with = repairer;
+        ClientFrameScope.Frames view = frames(session);
+        return with == null ? view : new ReadRepairFrames(view, with, budget);
     }
 
     /** Says who puts back what {@link #mendedFrames} find damaged. */
-    public void mendWith(Mender other) {
-        mender = other;
+    public void mendWith(FrameRepairer other) {
+        repairer = other;
     }
 
     @Override
@@ -396,19 +395,19 @@ public final class FolderChunkStore implements CollectedStore {
     @Override
     public List<GcEffect> mark(GcEvent.Order order, Set<ChunkId> expired, EndedJobs ended)
             throws IOException {
-        Pooling.Marking marking = pooling.beforeMark(expired, ended);
-        return marking instanceof Pooling.Later later
+        PoolMembership.Marking marking = pooling.beforeMark(expired, ended);
+        return marking instanceof PoolMembership.Later later
                 ? List.of(new GcEffect.Wait(later.reasons()))
                 : collector.mark(order, expired, ended, marking);
     }
 
     /** Says who knows whether this store is a member of a pool. */
-    public void poolWith(Pooling pool) {
+    public void poolWith(PoolMembership pool) {
         pooling = pool;
     }
 
     @Override
-    public Pooling pooling() {
+    public PoolMembership pooling() {
         return pooling;
     }
 
@@ -432,7 +431,7 @@ public final class FolderChunkStore implements CollectedStore {
     }
 
     @Override
-    public Collected collected() {
+    public GcStatus collected() {
         return collector.collected();
     }
 
@@ -464,8 +463,8 @@ public final class FolderChunkStore implements CollectedStore {
     }
 
     @Override
-    public List<Tailed> tail(LogPosition from, int maxFrames) {
-        List<Tailed> tail = new ArrayList<>();
+    public List<TailEntry> tail(LogPosition from, int maxFrames) {
+        List<TailEntry> tail = new ArrayList<>();
         int end = index.durable();
         for (int i = index.firstAfter(from); i < end && tail.size() < maxFrames; i++) {
             ChunkIndex.Located at = index.gone(i) ? null : index.present(i);
@@ -477,12 +476,12 @@ public final class FolderChunkStore implements CollectedStore {
     }
 
     @Override
-    public Stretch stretch(LogPosition from, LogPosition to) {
+    public LogRange stretch(LogPosition from, LogPosition to) {
         return index.stretch(from, to);
     }
 
-    private static Tailed tailed(ChunkIndex.Located at, PackHome home) {
-        return new Tailed(
+    private static TailEntry tailed(ChunkIndex.Located at, PackBackend home) {
+        return new TailEntry(
                 at.id(),
                 at.kind(),
                 at.frameBytes(),
@@ -497,7 +496,7 @@ public final class FolderChunkStore implements CollectedStore {
     }
 
     @Override
-    public List<Tailed> pieces() {
+    public List<TailEntry> pieces() {
         return index.pieces().stream()
                 .mapToObj(index::present)
                 .filter(Objects::nonNull)
@@ -506,7 +505,7 @@ public final class FolderChunkStore implements CollectedStore {
     }
 
     @Override
-    public List<Tailed> pieces(LogPosition from, int most) {
+    public List<TailEntry> pieces(LogPosition from, int most) {
         int first = index.firstAfter(from);
         int end = index.durable();
         if (first >= end) {
@@ -540,18 +539,18 @@ public final class FolderChunkStore implements CollectedStore {
      */
     @Override
     public void close() throws IOException {
-        mover.ifPresent(BucketMover::close);
+        mover.ifPresent(BucketUploader::close);
         writer.close();
     }
 
     /** Lets go of all files as they are, without a sync: what the end of a process does. */
     void abandon() throws IOException {
-        mover.ifPresent(BucketMover::close);
+        mover.ifPresent(BucketUploader::close);
         writer.abandon();
     }
 
     /** The durable, undamaged frames. One that was put back has the number that it had before. */
-    private final class View implements ClientView.Frames {
+    private final class View implements ClientFrameScope.Frames {
         private final UUID session;
 
         View(UUID session) {

@@ -1,7 +1,7 @@
 package io.holdfast.chunk.folder;
 
 import io.holdfast.chunk.StoreException;
-import io.holdfast.chunk.folder.RunFile.Listing;
+import io.holdfast.chunk.folder.IndexRunFile.Listing;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.file.Path;
@@ -22,7 +22,7 @@ import java.util.function.Function;
 import java.util.stream.Gatherers;
 
 /**
- * Reads what a store's {@link PackHome} holds, and says what should be done about it. Changes nothing. One pack at a time
+ * Reads what a store's {@link PackBackend} holds, and says what should be done about it. Changes nothing. One pack at a time
  * is in memory: a store may have more frames than fit there with all that an index says of them.
  */
 final class FolderLoader {
@@ -33,8 +33,8 @@ final class FolderLoader {
     private static final int READERS = 12;
 
     private final Path folder;
-    private final PackHome home;
-    private final List<Finding> findings = new ArrayList<>();
+    private final PackBackend home;
+    private final List<RecoveryFinding> findings = new ArrayList<>();
     private final SortedSet<Integer> packs;
     private final SortedSet<Integer> indexes;
     private final Set<Integer> headless = new HashSet<>();
@@ -61,14 +61,14 @@ final class FolderLoader {
             boolean appendable) {}
 
     /** Is given the packs, oldest first. */
-    interface Taker {
+    interface PackConsumer {
         void take(Pack pack) throws IOException;
     }
 
-    private FolderLoader(Path folder, PackHome home) throws IOException {
+    private FolderLoader(Path folder, PackBackend home) throws IOException {
         this.folder = folder;
         this.home = home;
-        this.incarnation = StoreFile.read(folder);
+        this.incarnation = StoreIdentityFile.read(folder);
         this.storeFile = incarnation.isPresent();
         this.packs = home.packs();
         this.indexes = home.indexes();
@@ -79,7 +79,7 @@ final class FolderLoader {
      *
      * @throws StoreException.Corrupt when a pack is another store's, or nothing says whose they are
      */
-    static FolderLoader look(Path folder, PackHome home) throws IOException {
+    static FolderLoader look(Path folder, PackBackend home) throws IOException {
         FolderLoader found = new FolderLoader(folder, home);
         List<Integer> packs = List.copyOf(found.packs);
         Iterator<Optional<PackFormat.Header>> headers = ofEach(packs, found::header).iterator();
@@ -127,7 +127,7 @@ final class FolderLoader {
     }
 
     /** What {@link #load} has found to be told. */
-    List<Finding> findings() {
+    List<RecoveryFinding> findings() {
         return List.copyOf(findings);
     }
 
@@ -152,12 +152,12 @@ final class FolderLoader {
     }
 
     /** A small read of one pack. */
-    private interface Look<P, T> {
+    private interface PackRead<P, T> {
         T at(P pack) throws IOException;
     }
 
     /** The answers in order. Many packs are looked at side by side: each look waits for the disk. */
-    private static <P, T> List<T> ofEach(List<P> packs, Look<P, T> look) throws IOException {
+    private static <P, T> List<T> ofEach(List<P> packs, PackRead<P, T> look) throws IOException {
         Function<List<P>, List<T>> ofSome =
                 some -> {
                     List<T> answers = new ArrayList<>();
@@ -184,7 +184,7 @@ final class FolderLoader {
     }
 
     /** The frames of a pack, read from its index again. @throws IOException when that is not the listed one */
-    static List<PackIndexFile.Entry> entries(PackHome home, Listing listed) throws IOException {
+    static List<PackIndexFile.Entry> entries(PackBackend home, Listing listed) throws IOException {
         byte[] bytes = home.index(listed.pack());
         String name = home.indexName(listed.pack());
         PackIndexFile.Content index =
@@ -199,7 +199,7 @@ final class FolderLoader {
      *
      * @param inRuns packs that {@link #are} as listed, and are not read
      */
-    void load(List<Listing> inRuns, Taker taker) throws IOException {
+    void load(List<Listing> inRuns, PackConsumer taker) throws IOException {
         Map<Integer, Listing> listed = new HashMap<>();
         inRuns.forEach(one -> listed.put(one.pack(), one));
         for (int pack : packs) {
@@ -211,7 +211,7 @@ final class FolderLoader {
         indexes.forEach(sequence -> {
             if (known.add(sequence)) {
                 add(
-                        Finding.Kind.PACK_LOST,
+                        RecoveryFinding.Kind.PACK_LOST,
                         "the pack of "
                                 + home.indexName(sequence)
                                 + " is gone; its chunks count as missing");
@@ -221,15 +221,15 @@ final class FolderLoader {
         for (int sequence = first; sequence < lastSequence(); sequence++) {
             if (!known.contains(sequence)) {
                 add(
-                        Finding.Kind.PACK_LOST,
+                        RecoveryFinding.Kind.PACK_LOST,
                         home.packName(sequence)
                                 + " and its index are gone; its chunks count as missing");
             }
         }
         if (!storeFile && incarnation.isPresent()) {
             add(
-                    Finding.Kind.STORE_FILE_REBUILT,
-                    folder.resolve(StoreFile.NAME)
+                    RecoveryFinding.Kind.STORE_FILE_REBUILT,
+                    folder.resolve(StoreIdentityFile.NAME)
                             + " was gone; the packs say "
                             + incarnation.get());
         }
@@ -252,12 +252,12 @@ final class FolderLoader {
         PackScanner.Scan scan = PackScanner.scan(home, sequence, stamp(sequence));
         if (scan.entries().isEmpty() && scan.holes().isEmpty() && !headerWhole && last) {
             // A crash while it was made: it never held a durable frame. The store makes it again.
-            add(Finding.Kind.TORN_TAIL, name + " was never finished; it holds nothing");
+            add(RecoveryFinding.Kind.TORN_TAIL, name + " was never finished; it holds nothing");
             return new Pack(sequence, List.of(), 0, fileBytes, Optional.empty(), false, true);
         }
         if (hasIndex || !last) {
             add(
-                    Finding.Kind.INDEX_REBUILT,
+                    RecoveryFinding.Kind.INDEX_REBUILT,
                     "the index of "
                             + name
                             + (hasIndex ? " was damaged" : " was missing")
@@ -266,17 +266,17 @@ final class FolderLoader {
                             + " frames");
         }
         if (!headerWhole) {
-            add(Finding.Kind.DAMAGE, "the header of " + name + " is damaged");
+            add(RecoveryFinding.Kind.DAMAGE, "the header of " + name + " is damaged");
         }
         for (PackScanner.Hole hole : scan.holes()) {
             add(
-                    Finding.Kind.DAMAGE,
+                    RecoveryFinding.Kind.DAMAGE,
                     "%s is damaged from offset %d to %d; the chunks there count as missing"
                             .formatted(name, hole.from(), hole.to()));
         }
         if (scan.end() < scan.fileBytes()) {
             add(
-                    Finding.Kind.TORN_TAIL,
+                    RecoveryFinding.Kind.TORN_TAIL,
                     "%s: %d bytes after offset %d are no whole frame; cut off"
                             .formatted(name, scan.fileBytes() - scan.end(), scan.end()));
         }
@@ -295,11 +295,13 @@ final class FolderLoader {
         long end = listing.packBytes();
         long fileBytes = listing.fileBytes();
         if (headless.contains(sequence)) {
-            add(Finding.Kind.DAMAGE, "the header of " + home.packName(sequence) + " is damaged");
+            add(
+                    RecoveryFinding.Kind.DAMAGE,
+                    "the header of " + home.packName(sequence) + " is damaged");
         }
         if (fileBytes != end) {
             add(
-                    Finding.Kind.DAMAGE,
+                    RecoveryFinding.Kind.DAMAGE,
                     "%s has %d bytes, its index says %d; chunks beyond its end count as missing"
                             .formatted(home.packName(sequence), fileBytes, end));
         }
@@ -347,7 +349,7 @@ final class FolderLoader {
     /** Empty when it is not whole. */
     private Optional<PackFormat.Header> header(int sequence) throws IOException {
         byte[] bytes = new byte[PackFormat.HEADER_BYTES];
-        try (PackHome.Reader file = home.open(sequence)) {
+        try (PackBackend.Reader file = home.open(sequence)) {
             if (file.bytes() < bytes.length) {
                 return Optional.empty();
             }
@@ -379,7 +381,7 @@ final class FolderLoader {
         return true;
     }
 
-    private void add(Finding.Kind kind, String message) {
-        findings.add(new Finding(kind, message));
+    private void add(RecoveryFinding.Kind kind, String message) {
+        findings.add(new RecoveryFinding(kind, message));
     }
 }

@@ -1,7 +1,7 @@
 package io.holdfast.chunk.folder;
 
 import io.holdfast.chunk.ChunkId;
-import io.holdfast.chunk.ClosureProof;
+import io.holdfast.chunk.CompletenessProof;
 import io.holdfast.chunk.Frame;
 import io.holdfast.chunk.StoreException;
 import java.io.IOException;
@@ -12,7 +12,7 @@ import java.nio.file.Path;
  *
  * @param folder of the store, for messages
  */
-record FrameReader(Path folder, ChunkIndex index, PackHome home, ClosureProof proof) {
+record FrameReader(Path folder, ChunkIndex index, PackBackend home, CompletenessProof proof) {
     /** @throws StoreException when the frame is missing or damaged, or the disk fails */
     byte[] read(ChunkId id) throws StoreException {
         return fromPack(whole(id));
@@ -36,7 +36,7 @@ record FrameReader(Path folder, ChunkIndex index, PackHome home, ClosureProof pr
         try {
             home.read(at, record, frame);
         } catch (IOException e) {
-            if (PackHome.isLost(e)) {
+            if (PackBackend.isLost(e)) {
                 throw damaged(at, "the pack " + e.getMessage());
             }
             throw new StoreException.Failed(

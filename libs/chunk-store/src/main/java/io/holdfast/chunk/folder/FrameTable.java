@@ -6,7 +6,7 @@ import java.nio.ByteBuffer;
 
 /**
  * The frames of some packs that follow one another, in the order of the log: a row for each, counted from 0. A table
- * is in the heap ({@link HeapTable}) or in a file ({@link RunFile}). Thread-safe.
+ * is in the heap ({@link HeapFrameTable}) or in a file ({@link IndexRunFile}). Thread-safe.
  */
 interface FrameTable extends AutoCloseable {
     /** How many rows it has. */
@@ -93,10 +93,10 @@ interface FrameTable extends AutoCloseable {
     }
 
     /** Bytes of a table's file are not those that were written; the message says which. */
-    final class Rotten extends RuntimeException {
+    final class CorruptTable extends RuntimeException {
         private static final long serialVersionUID = 1;
 
-        Rotten(String message) {
+        CorruptTable(String message) {
             super(message);
         }
     }

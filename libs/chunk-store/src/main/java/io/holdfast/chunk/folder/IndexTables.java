@@ -1,10 +1,10 @@
 package io.holdfast.chunk.folder;
 
 import io.holdfast.chunk.StoreException;
+import io.holdfast.chunk.folder.FrameTable.CorruptTable;
 import io.holdfast.chunk.folder.FrameTable.IdWords;
-import io.holdfast.chunk.folder.FrameTable.Rotten;
 import io.holdfast.chunk.folder.FrameTable.Row;
-import io.holdfast.chunk.folder.RunFile.Listing;
+import io.holdfast.chunk.folder.IndexRunFile.Listing;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.security.SecureRandom;
@@ -46,8 +46,8 @@ final class IndexTables {
 
     private static final int MOST_REPAIRS = 3;
 
-    private final RunFolder folder;
-    private final PackHome home;
+    private final IndexRunFolder folder;
+    private final PackBackend home;
     private final int runFrames;
     private final SecureRandom salts = new SecureRandom();
 
@@ -57,8 +57,8 @@ final class IndexTables {
     /** The same for tables in the heap. A merge may take minutes, in which one client could fill the heap, and have all refused. */
     private final ReentrantLock heapWork = new ReentrantLock(true);
 
-    private final Chore freeing;
-    private final Chore merging;
+    private final CoalescingTask freeing;
+    private final CoalescingTask merging;
 
     private volatile List<Part> parts = List.of();
     private volatile boolean closed;
@@ -70,7 +70,7 @@ final class IndexTables {
     /** A table in its place. What is not final, and {@link #sealed}, is guarded by the monitor of all tables. */
     private static final class Part {
         final FrameTable table;
-        final Numbering numbering;
+        final FrameNumbering numbering;
         final int firstPack;
 
         /** What the index of each sealed pack says now. */
@@ -84,14 +84,14 @@ final class IndexTables {
         /** Whether its table has rows that its packs list no more. */
         boolean swept;
 
-        Part(FrameTable table, Numbering numbering, int firstPack) {
+        Part(FrameTable table, FrameNumbering numbering, int firstPack) {
             this.table = table;
             this.numbering = numbering;
             this.firstPack = firstPack;
             this.end = numbering.first();
         }
 
-        Part(FrameTable table, Numbering numbering, List<Listing> listings, int end) {
+        Part(FrameTable table, FrameNumbering numbering, List<Listing> listings, int end) {
             this(table, numbering, listings.getFirst().pack());
             listings.forEach(one -> sealed.put(one.pack(), one));
             this.packs = listings.size();
@@ -99,18 +99,19 @@ final class IndexTables {
         }
 
         boolean isRun() {
-            return table instanceof RunFile;
+            return table instanceof IndexRunFile;
         }
     }
 
-    IndexTables(RunFolder folder, PackHome home, int runFrames) {
+    IndexTables(IndexRunFolder folder, PackBackend home, int runFrames) {
         this.folder = folder;
         this.home = home;
         this.runFrames = runFrames;
         boolean beside = runFrames >= WORTH_A_THREAD;
-        this.merging = new Chore("index-merge", beside, () -> writeRuns(work, this::dueOnDisk));
+        this.merging =
+                new CoalescingTask("index-merge", beside, () -> writeRuns(work, this::dueOnDisk));
         this.freeing =
-                new Chore(
+                new CoalescingTask(
                         "index",
                         beside,
                         () -> {
@@ -132,8 +133,8 @@ final class IndexTables {
     }
 
     /** Adds a run after all tables. */
-    synchronized void add(RunFile run) {
-        Numbering numbering = new Numbering(end(), new BitSet());
+    synchronized void add(IndexRunFile run) {
+        FrameNumbering numbering = new FrameNumbering(end(), new BitSet());
         append(new Part(run, numbering, run.summary().packs(), Math.addExact(end(), run.size())));
     }
 
@@ -145,8 +146,8 @@ final class IndexTables {
                         || parts.getLast().isRun()
                         || parts.getLast().table.size() >= runFrames;
         if (another) {
-            Numbering numbering = new Numbering(end(), new BitSet());
-            append(new Part(new HeapTable(salts.nextLong()), numbering, pack));
+            FrameNumbering numbering = new FrameNumbering(end(), new BitSet());
+            append(new Part(new HeapFrameTable(salts.nextLong()), numbering, pack));
         }
         parts.getLast().packs++;
         return another;
@@ -155,7 +156,7 @@ final class IndexTables {
     /** Adds a frame to the last pack that was begun; it gets the next number. */
     synchronized void add(Row row) {
         Part last = parts.getLast();
-        ((HeapTable) last.table).add(row);
+        ((HeapFrameTable) last.table).add(row);
         last.end++;
     }
 
@@ -169,7 +170,7 @@ final class IndexTables {
     }
 
     private static Part last(List<Part> parts, Predicate<Part> begun) {
-        return parts.get(Bisection.first(0, parts.size(), i -> !begun.test(parts.get(i))) - 1);
+        return parts.get(BinarySearch.first(0, parts.size(), i -> !begun.test(parts.get(i))) - 1);
     }
 
     /** Whether the tables in the heap take all the memory that they may, as no runs can be written. */
@@ -182,7 +183,7 @@ final class IndexTables {
         for (Part part : parts) {
             rows += part.isRun() ? 0 : part.table.size();
         }
-        return rows * HeapTable.MOST_BYTES_EACH <= ChunkIndex.heapBytes();
+        return rows * HeapFrameTable.MOST_BYTES_EACH <= ChunkIndex.heapBytes();
     }
 
     // ---- reading
@@ -194,7 +195,7 @@ final class IndexTables {
         do {
             found = find(key, found);
         } while (found >= 0 && !test.test(found));
-        Carriers.giveWayAfter(System.nanoTime() - began);
+        DiskReadLimiter.giveWayAfter(System.nanoTime() - began);
         return found;
     }
 
@@ -225,7 +226,7 @@ final class IndexTables {
                     }
                 }
                 return -1;
-            } catch (Rotten | InternalError | IllegalStateException e) {
+            } catch (CorruptTable | InternalError | IllegalStateException e) {
                 repairs += recover(all.get(i), e, repairs);
             }
         }
@@ -248,7 +249,7 @@ final class IndexTables {
                 part -> {
                     int end = part.numbering.place(to);
                     int place =
-                            Bisection.first(
+                            BinarySearch.first(
                                     part.numbering.place(from),
                                     end,
                                     i -> part.table.row(i).end() > offset);
@@ -262,7 +263,7 @@ final class IndexTables {
             Part part = last(parts, one -> one.numbering.first() <= number);
             try {
                 return question.apply(part);
-            } catch (Rotten | InternalError | IllegalStateException e) {
+            } catch (CorruptTable | InternalError | IllegalStateException e) {
                 repairs += recover(part, e, repairs);
             }
         }
@@ -287,7 +288,7 @@ final class IndexTables {
             if (closed || !parts.contains(part)) {
                 return 0;
             }
-            if (!(part.table instanceof RunFile run)) {
+            if (!(part.table instanceof IndexRunFile run)) {
                 throw new IllegalStateException(why);
             }
             String what = run.path() + ": " + why.getMessage();
@@ -314,7 +315,7 @@ final class IndexTables {
             throw new IOException("its disk gives back other bytes than it was given");
         }
         List<Listing> listings = listings(List.of(part));
-        RunFolder.Rows rows =
+        IndexRunFolder.Rows rows =
                 sink -> {
                     for (Listing listing : listings) {
                         requireOpen();
@@ -330,7 +331,7 @@ final class IndexTables {
             if (!fitsHeap(part.table.size())) {
                 throw e;
             }
-            HeapTable inHeap = new HeapTable(salts.nextLong());
+            HeapFrameTable inHeap = new HeapFrameTable(salts.nextLong());
             rows.into(inHeap::add);
             table = inHeap;
         }
@@ -495,10 +496,10 @@ final class IndexTables {
         return unlisted.get(of.getFirst().numbering.first(), of.getLast().end);
     }
 
-    private void copy(List<Part> from, RunFolder.Sink sink) throws IOException {
+    private void copy(List<Part> from, IndexRunFolder.Sink sink) throws IOException {
         for (Part part : from) {
             BitSet gaps = gaps(List.of(part));
-            Numbering numbering = part.numbering;
+            FrameNumbering numbering = part.numbering;
             int rows = part.table.size();
             try {
                 for (int place = 0; place < rows; place++) {
@@ -507,7 +508,7 @@ final class IndexTables {
                         sink.add(part.table.row(place));
                     }
                 }
-            } catch (Rotten | InternalError e) {
+            } catch (CorruptTable | InternalError e) {
                 if (!part.isRun()) {
                     throw e;
                 }
@@ -524,7 +525,8 @@ final class IndexTables {
 
     private void replace(List<Part> old, FrameTable table) {
         synchronized (this) {
-            Numbering numbering = new Numbering(old.getFirst().numbering.first(), gaps(old));
+            FrameNumbering numbering =
+                    new FrameNumbering(old.getFirst().numbering.first(), gaps(old));
             List<Part> next = new ArrayList<>(parts);
             int at = next.indexOf(old.getFirst());
             next.subList(at, at + old.size()).clear();
@@ -533,8 +535,8 @@ final class IndexTables {
         }
         for (Part part : old) {
             part.table.close();
-            if (part.table instanceof RunFile run
-                    && !(table instanceof RunFile made && made.path().equals(run.path()))) {
+            if (part.table instanceof IndexRunFile run
+                    && !(table instanceof IndexRunFile made && made.path().equals(run.path()))) {
                 folder.remove(run.path());
             }
         }

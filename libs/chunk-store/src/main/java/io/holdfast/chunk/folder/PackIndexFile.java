@@ -3,7 +3,7 @@ package io.holdfast.chunk.folder;
 import io.holdfast.chunk.ChunkId;
 import io.holdfast.chunk.FrameKind;
 import io.holdfast.chunk.StoreException;
-import io.holdfast.chunk.folder.PackHome.Stretch;
+import io.holdfast.chunk.folder.PackBackend.ByteRange;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.util.ArrayList;
@@ -139,21 +139,21 @@ final class PackIndexFile {
     }
 
     /** The pack's header and its frames of some kinds, with their record headers; empty when the index is damaged. */
-    static Optional<Stretches> stretches(byte[] index, String name, Predicate<FrameKind> kinds)
+    static Optional<ByteRanges> stretches(byte[] index, String name, Predicate<FrameKind> kinds)
             throws IOException {
         return parse(index, name)
                 .map(content -> {
-                    List<Stretch> stretches = new ArrayList<>();
-                    stretches.add(new Stretch(0, PackFormat.HEADER_BYTES));
+                    List<ByteRange> stretches = new ArrayList<>();
+                    stretches.add(new ByteRange(0, PackFormat.HEADER_BYTES));
                     for (Entry entry : content.entries()) {
                         if (kinds.test(entry.kind())) {
                             long at = entry.offset();
                             stretches.add(
-                                    new Stretch(
+                                    new ByteRange(
                                             at - PackFormat.RECORD_BYTES, at + entry.frameBytes()));
                         }
                     }
-                    return Stretches.of(stretches);
+                    return ByteRanges.of(stretches);
                 });
     }
 }

@@ -38,7 +38,8 @@ final class PackReaders implements Closeable {
             while (true) {
                 FileChannel channel = channel(pack);
                 try {
-                    Carriers.lendTo(() -> readFully(channel, offset, ByteBuffer.wrap(target)));
+                    DiskReadLimiter.lendTo(
+                            () -> readFully(channel, offset, ByteBuffer.wrap(target)));
                     return;
                 } catch (ClosedChannelException e) {
                     interrupted |= Thread.interrupted();

@@ -26,7 +26,7 @@ final class PackScanner {
     private static final int SEARCH_BYTES = 1 << 20;
 
     private final String name;
-    private final PackHome.Reader file;
+    private final PackBackend.Reader file;
     private final long fileBytes;
     private final List<PackIndexFile.Entry> entries = new ArrayList<>();
     private final List<Hole> holes = new ArrayList<>();
@@ -50,16 +50,16 @@ final class PackScanner {
      */
     record Scan(List<PackIndexFile.Entry> entries, List<Hole> holes, long end, long fileBytes) {}
 
-    private PackScanner(String name, PackHome.Reader file, int stamp) throws IOException {
+    private PackScanner(String name, PackBackend.Reader file, int stamp) throws IOException {
         this.stamp = stamp;
         this.name = name;
         this.file = file;
         this.fileBytes = file.bytes();
     }
 
-    static Scan scan(PackHome home, int pack, int stamp) throws IOException {
+    static Scan scan(PackBackend home, int pack, int stamp) throws IOException {
         String name = home.packName(pack);
-        try (PackHome.Reader file = home.open(pack)) {
+        try (PackBackend.Reader file = home.open(pack)) {
             return new PackScanner(name, file, stamp).scan();
         } catch (EOFException e) {
             throw new StoreException.Failed("Pack " + name + " shrank while it was read", e);

@@ -44,7 +44,7 @@ final class PackWriter {
     private static final class OpenPack {
         final int sequence;
         final String name;
-        final PackHome.Appender file;
+        final PackBackend.Appender file;
         final List<PackIndexFile.Entry> entries;
         long end;
         long durableEnd;
@@ -52,7 +52,7 @@ final class PackWriter {
         OpenPack(
                 int sequence,
                 String name,
-                PackHome.Appender file,
+                PackBackend.Appender file,
                 List<PackIndexFile.Entry> entries,
                 long end,
                 long durableEnd) {
@@ -72,11 +72,11 @@ final class PackWriter {
     record Appended(int number, boolean isNew) {}
 
     private final Path folder;
-    private final PackHome home;
+    private final PackBackend home;
     private final UUID incarnation;
     private final int packBytes;
     private final ChunkIndex index;
-    private final FolderCollector collector;
+    private final FolderGcExecutor collector;
     private final StoreLock storeLock;
 
     /** Guards everything below, and the tail file's writes. */
@@ -98,11 +98,11 @@ final class PackWriter {
 
     PackWriter(
             Path folder,
-            PackHome home,
+            PackBackend home,
             UUID incarnation,
             int packBytes,
             ChunkIndex index,
-            FolderCollector collector,
+            FolderGcExecutor collector,
             StoreLock storeLock) {
         this.folder = folder;
         this.home = home;
@@ -145,7 +145,7 @@ final class PackWriter {
             return;
         }
         // The page cache may hold what a killed process wrote and never synced.
-        PackHome.Appender file = home.appendTo(pack.sequence(), pack.end());
+        PackBackend.Appender file = home.appendTo(pack.sequence(), pack.end());
         OpenPack open =
                 new OpenPack(
                         pack.sequence(),
@@ -225,7 +225,7 @@ final class PackWriter {
         }
         int sequence = lastSequence + 1;
         String name = home.packName(sequence);
-        PackHome.Appender file = null;
+        PackBackend.Appender file = null;
         try {
             file = home.appendTo(sequence, 0);
             byte[] header = PackFormat.header(incarnation, sequence, stamp);
@@ -238,7 +238,7 @@ final class PackWriter {
             } catch (IOException left) {
                 e.addSuppressed(left); // opening again removes it
             }
-            throw PackHome.isFull(e)
+            throw PackBackend.isFull(e)
                     ? refused("begin pack " + name, e)
                     : notNow("begin pack " + name, e);
         }
@@ -282,7 +282,7 @@ final class PackWriter {
 
     /** Full leaves the store at work; anything else stops it. */
     private StoreException refused(String what, IOException e) {
-        if (PackHome.isFull(e)) {
+        if (PackBackend.isFull(e)) {
             return new StoreException.Full(
                     "Refused to "
                             + what
@@ -355,7 +355,7 @@ final class PackWriter {
             syncing = false;
             synced.signalAll();
         }
-        if (problem instanceof PackHome.NotOpened) {
+        if (problem instanceof PackBackend.NotOpened) {
             throw notNow("fsync packs in " + home.name(), problem);
         }
         if (problem != null) {
@@ -396,7 +396,8 @@ final class PackWriter {
         byte[] bytes = PackIndexFile.write(incarnation, pack.sequence, pack.end, pack.entries);
         home.seal(pack.sequence, bytes);
         long digest = PackIndexFile.digest(bytes);
-        index.sealed(RunFile.Listing.of(pack.sequence, pack.entries, pack.end, pack.end, digest));
+        index.sealed(
+                IndexRunFile.Listing.of(pack.sequence, pack.entries, pack.end, pack.end, digest));
     }
 
     /** Ends the tail pack; every pack then has its index, or this throws. */

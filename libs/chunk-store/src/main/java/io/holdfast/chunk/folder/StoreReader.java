@@ -1,12 +1,12 @@
 package io.holdfast.chunk.folder;
 
 import io.holdfast.chunk.ChunkId;
-import io.holdfast.chunk.ClosureProof;
+import io.holdfast.chunk.CompletenessProof;
 import io.holdfast.chunk.Frame;
+import io.holdfast.chunk.FrameDecoder;
 import io.holdfast.chunk.FrameKind;
 import io.holdfast.chunk.FrameSet;
 import io.holdfast.chunk.ManifestReader;
-import io.holdfast.chunk.Opener;
 import io.holdfast.chunk.Reference;
 import io.holdfast.chunk.StoreException;
 import java.io.Closeable;
@@ -33,10 +33,10 @@ public final class StoreReader implements Closeable {
     private static final int CHUNKS_A_PASS = 500_000;
 
     private final Path folder;
-    private final PackHome home;
+    private final PackBackend home;
     private final ChunkIndex index;
-    private final ClosureProof proof = new ClosureProof();
-    private final List<Finding> findings;
+    private final CompletenessProof proof = new CompletenessProof();
+    private final List<RecoveryFinding> findings;
 
     /**
      * Reads the indexes of the packs that no run has, and the packs that have none.
@@ -45,7 +45,7 @@ public final class StoreReader implements Closeable {
      */
     public StoreReader(Path folder) throws IOException {
         this.folder = folder;
-        this.home = BucketStore.home(folder);
+        this.home = BucketAttachment.home(folder);
         FolderLoader found = FolderLoader.look(folder, home);
         if (found.incarnation().isEmpty()) {
             throw new IOException(
@@ -53,7 +53,7 @@ public final class StoreReader implements Closeable {
                             + folder
                             + ". Mount its disk, and name the folder that has the file STORE.");
         }
-        RunFolder runs = new RunFolder(folder, found.incarnation().get(), null, _ -> {});
+        IndexRunFolder runs = new IndexRunFolder(folder, found.incarnation().get(), null, _ -> {});
         this.index = new ChunkIndex(runs, home, TABLE_FRAMES);
         try {
             index.load(found, _ -> {});
@@ -68,8 +68,10 @@ public final class StoreReader implements Closeable {
     /** Packs that are gone or damaged, in words: which pieces they held, nobody can tell. */
     public List<String> damage() {
         return findings.stream()
-                .filter(f -> f.kind() == Finding.Kind.DAMAGE || f.kind() == Finding.Kind.PACK_LOST)
-                .map(Finding::message)
+                .filter(f ->
+                        f.kind() == RecoveryFinding.Kind.DAMAGE
+                                || f.kind() == RecoveryFinding.Kind.PACK_LOST)
+                .map(RecoveryFinding::message)
                 .toList();
     }
 
@@ -120,9 +122,9 @@ public final class StoreReader implements Closeable {
      * @throws IOException at the first frame that is missing, damaged or malformed
      */
     public void openAll(Reference root, IntConsumer opened) throws IOException {
-        try (Opener opener = new Opener()) {
+        try (FrameDecoder decoder = new FrameDecoder()) {
             ManifestReader manifest =
-                    new ManifestReader(node -> opener.open(node, read(node.id())));
+                    new ManifestReader(node -> decoder.open(node, read(node.id())));
             var _ = manifest.root(root);
             FrameSet seen = new FrameSet();
             Deque<Reference> nodes = new ArrayDeque<>(List.of(root));
@@ -145,7 +147,7 @@ public final class StoreReader implements Closeable {
                 }
                 if (nodes.isEmpty() || chunks.size() >= CHUNKS_A_PASS) {
                     for (Reference chunk : chunks.values()) {
-                        opened.accept(opener.data(chunk, read(chunk.id())).length);
+                        opened.accept(decoder.data(chunk, read(chunk.id())).length);
                     }
                     chunks.clear();
                 }
@@ -159,7 +161,7 @@ public final class StoreReader implements Closeable {
         home.close();
     }
 
-    private final class Indexed implements ClosureProof.Held {
+    private final class Indexed implements CompletenessProof.StoredFrames {
         private final Runnable beforeNode;
 
         Indexed(Runnable beforeNode) {

@@ -2,7 +2,7 @@ package io.holdfast.chunk.gc;
 
 import io.holdfast.chunk.ChunkId;
 import io.holdfast.chunk.PieceHeader;
-import io.holdfast.chunk.Reach;
+import io.holdfast.chunk.ReachableFrames;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.BitSet;
@@ -128,9 +128,9 @@ public record GcPlan(
             List<Root> roots,
             int end,
             IntToLongFunction size,
-            Reach.Graph graph,
+            ReachableFrames.Graph graph,
             BitSet damaged,
-            Fossils fossils,
+            FrameGcStates fossils,
             GcState state,
             GcEvent.Order order,
             GcEvent.Standing standing,
@@ -146,7 +146,7 @@ public record GcPlan(
         for (Root root : sorted) {
             fates.requireWanted();
             BitSet reached = root.backup() ? new BitSet() : (BitSet) before.clone();
-            Reach.from(only(root.frame()), graph, reached);
+            ReachableFrames.from(only(root.frame()), graph, reached);
             BitSet own = (BitSet) reached.clone();
             own.andNot(before);
             before.or(reached);
@@ -180,7 +180,7 @@ public record GcPlan(
         take(left, fossils.pinned(), totals, Outcome.STAYS, "a session at work pins it");
         left.stream().forEach(unneeded);
         for (Map.Entry<Long, BitSet> run : fossils.fossils().entrySet()) {
-            List<String> why = GcMachine.obstacles(state, run.getKey(), order, standing);
+            List<String> why = GcStateMachine.obstacles(state, run.getKey(), order, standing);
             take(
                     left,
                     run.getValue(),

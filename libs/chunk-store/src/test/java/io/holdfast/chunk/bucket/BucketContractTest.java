@@ -4,8 +4,8 @@ import static java.nio.charset.StandardCharsets.US_ASCII;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import io.holdfast.chunk.bucket.Bucket.Content;
 import io.holdfast.chunk.bucket.Bucket.Item;
-import io.holdfast.chunk.bucket.Bucket.Source;
 import java.io.IOException;
 import java.nio.file.NoSuchFileException;
 import java.time.Instant;
@@ -43,7 +43,7 @@ public abstract class BucketContractTest {
     }
 
     protected String create(String key, String text) throws IOException {
-        return bucket.create(key, text.length(), Source.of(text.getBytes(US_ASCII)));
+        return bucket.create(key, text.length(), Content.of(text.getBytes(US_ASCII)));
     }
 
     protected String read(String key, String version, long offset, int length) throws IOException {
@@ -58,7 +58,7 @@ public abstract class BucketContractTest {
 
     @Test
     void aProbeTellsWhatTheServerCanAndLeavesNothing() throws IOException {
-        assertThat(bucket.probe()).isEqualTo(new Bucket.Abilities(conditionalPuts(), locks()));
+        assertThat(bucket.probe()).isEqualTo(new Bucket.Capabilities(conditionalPuts(), locks()));
         assertThat(bucket.hasObjectLock()).isEqualTo(locks());
         assertThat(list("")).isEmpty();
     }
@@ -76,7 +76,7 @@ public abstract class BucketContractTest {
         String version = create("OWNER", "first");
         assertThat(create("OWNER", "first")).isEqualTo(version);
         if (conditionalPuts()) {
-            assertThatThrownBy(() -> create("OWNER", "other")).isInstanceOf(Bucket.Taken.class);
+            assertThatThrownBy(() -> create("OWNER", "other")).isInstanceOf(Bucket.KeyExists.class);
         }
         assertThat(read("OWNER", Bucket.NEWEST, 0, 9)).isEqualTo("first");
         bucket.replace("OWNER", "next".getBytes(US_ASCII));
@@ -87,7 +87,7 @@ public abstract class BucketContractTest {
     void aLargeObjectArrivesWhole() throws IOException {
         byte[] bytes = new byte[5 * Bucket.PART_BYTES + 17];
         new Random(1).nextBytes(bytes);
-        String version = bucket.create("large", bytes.length, Source.of(bytes));
+        String version = bucket.create("large", bytes.length, Content.of(bytes));
         for (int at = Bucket.PART_BYTES - 9; at < bytes.length; at += Bucket.PART_BYTES) {
             assertThat(bucket.read("large", version, at, 20))
                     .isEqualTo(Arrays.copyOfRange(bytes, at, at + 20));
@@ -97,7 +97,7 @@ public abstract class BucketContractTest {
 
     @Test
     void anObjectWhoseSourceFailsIsNotThere() throws IOException {
-        Source failing =
+        Content failing =
                 (offset, _) -> {
                     if (offset >= Bucket.PART_BYTES) {
                         throw new IOException("the disk");

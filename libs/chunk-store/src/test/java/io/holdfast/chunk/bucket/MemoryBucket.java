@@ -69,9 +69,9 @@ public final class MemoryBucket implements Bucket {
     }
 
     @Override
-    public synchronized Abilities probe() throws IOException {
+    public synchronized Capabilities probe() throws IOException {
         ask("probe");
-        return new Abilities(true, locks);
+        return new Capabilities(true, locks);
     }
 
     @Override
@@ -81,12 +81,12 @@ public final class MemoryBucket implements Bucket {
     }
 
     @Override
-    public KeySource keySource() {
-        return KeySource.FILE;
+    public AccessKeySource keySource() {
+        return AccessKeySource.FILE;
     }
 
     @Override
-    public String create(String key, long length, Source source) throws IOException {
+    public String create(String key, long length, Content source) throws IOException {
         byte[] bytes = new byte[(int) length];
         for (int at = 0; at < length; at += 1000) {
             byte[] part = new byte[(int) Math.min(1000, length - at)];
@@ -97,7 +97,7 @@ public final class MemoryBucket implements Bucket {
             if (!objects.containsKey(key)) {
                 replace(key, bytes);
             } else if (!Arrays.equals(objects.get(key).getLast().bytes, bytes)) {
-                throw new Taken(key);
+                throw new KeyExists(key);
             }
             return objects.get(key).getLast().item.version();
         }

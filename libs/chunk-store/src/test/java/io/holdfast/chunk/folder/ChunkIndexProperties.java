@@ -97,8 +97,8 @@ class ChunkIndexProperties {
     }
 
     private void open() throws IOException {
-        PackHome home = new FolderPackHome(folder, disk);
-        RunFolder runs = new RunFolder(folder, Samples.INCARNATION, disk, news::add);
+        PackBackend home = new FolderPackBackend(folder, disk);
+        IndexRunFolder runs = new IndexRunFolder(folder, Samples.INCARNATION, disk, news::add);
         index = new ChunkIndex(runs, home, 2 + random.nextInt(4));
         index.load(FolderLoader.look(folder, home), _ -> {});
         publish();
@@ -283,8 +283,8 @@ class ChunkIndexProperties {
         assertEquals(stretch(between), index.stretch(from, to));
     }
 
-    private static ChunkStore.Stretch stretch(List<Known> some) {
-        return new ChunkStore.Stretch(
+    private static ChunkStore.LogRange stretch(List<Known> some) {
+        return new ChunkStore.LogRange(
                 some.size(), some.stream().mapToLong(f -> f.entry.frameBytes()).sum());
     }
 }

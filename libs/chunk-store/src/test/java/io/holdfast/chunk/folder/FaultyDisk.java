@@ -1,8 +1,8 @@
 package io.holdfast.chunk.folder;
 
-import io.holdfast.chunk.folder.PackHome.Appender;
-import io.holdfast.chunk.folder.PackHome.NotOpened;
-import io.holdfast.chunk.folder.PackHome.Stretch;
+import io.holdfast.chunk.folder.PackBackend.Appender;
+import io.holdfast.chunk.folder.PackBackend.ByteRange;
+import io.holdfast.chunk.folder.PackBackend.NotOpened;
 import java.io.IOException;
 import java.io.RandomAccessFile;
 import java.nio.file.Files;
@@ -18,7 +18,7 @@ import java.util.function.Consumer;
  * A disk that fills up, fails and loses power on command. It fsyncs nothing, but remembers what a
  * real one would keep. Not for several threads that fail it at once.
  */
-final class FaultyDisk implements Disk {
+final class FaultyDisk implements DiskIo {
     /** Bytes that still fit. */
     long room = Long.MAX_VALUE;
 
@@ -74,10 +74,10 @@ final class FaultyDisk implements Disk {
     }
 
     @Override
-    public synchronized void keepOnly(Path file, java.util.List<Stretch> stretches)
+    public synchronized void keepOnly(Path file, java.util.List<ByteRange> stretches)
             throws IOException {
         replacing();
-        Disk.REAL.keepOnly(file, stretches);
+        DiskIo.REAL.keepOnly(file, stretches);
         durableNames.add(file);
         syncedBytes.put(file, Files.size(file));
     }

@@ -5,7 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.holdfast.chunk.ChunkId;
 import io.holdfast.chunk.ChunkStore;
 import io.holdfast.chunk.ChunkStoreContractTest;
-import io.holdfast.chunk.ClientView;
+import io.holdfast.chunk.ClientFrameScope;
 import io.holdfast.chunk.Samples;
 import java.io.RandomAccessFile;
 import java.nio.ByteBuffer;
@@ -59,8 +59,8 @@ class FolderChunkStoreTest extends ChunkStoreContractTest {
 
     @Test
     void pinsCountInTheMemoryOfAView() throws Exception {
-        ClientView view =
-                new ClientView(store.frames(Samples.SESSION), List.of(), Optional.empty());
+        ClientFrameScope view =
+                new ClientFrameScope(store.frames(Samples.SESSION), List.of(), Optional.empty());
         byte[] frame = Samples.dataFrame(sealer, 1, 1);
         for (int i = 0; i < 600; i++) {
             ByteBuffer.wrap(frame).putInt(frame.length - 4, i);
@@ -73,7 +73,7 @@ class FolderChunkStoreTest extends ChunkStoreContractTest {
 
     @Override
     protected void damage(ChunkId id) throws Exception {
-        ChunkStore.Tailed at =
+        ChunkStore.TailEntry at =
                 store.inventory().stream().filter(t -> t.id().equals(id)).findFirst().orElseThrow();
         Path pack = folder.resolve("a/b/packs").resolve(PackFormat.packName(at.after().pack()));
         try (RandomAccessFile file = new RandomAccessFile(pack.toFile(), "rw")) {

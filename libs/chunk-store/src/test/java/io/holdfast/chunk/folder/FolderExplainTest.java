@@ -4,7 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.holdfast.chunk.ChunkId;
-import io.holdfast.chunk.ChunkStore.Tailed;
+import io.holdfast.chunk.ChunkStore.TailEntry;
 import io.holdfast.chunk.EndedJobs;
 import io.holdfast.chunk.Samples;
 import io.holdfast.chunk.gc.GcEffect;
@@ -205,7 +205,7 @@ class FolderExplainTest {
         store.close();
         open(ONE_PACK);
         putBoth();
-        Tailed first = store.inventory().getFirst();
+        TailEntry first = store.inventory().getFirst();
         store.close();
         flip(pack(1), first.after().offset() - 1);
         open(ONE_PACK);
@@ -228,7 +228,7 @@ class FolderExplainTest {
         store.close();
         open(ONE_PACK);
         putBoth();
-        Tailed first = store.inventory().getFirst();
+        TailEntry first = store.inventory().getFirst();
         store.close();
         flip(pack(1), PackFormat.HEADER_BYTES + 2);
         open(ONE_PACK);

@@ -5,8 +5,8 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 import io.holdfast.chunk.ChunkId;
+import io.holdfast.chunk.ChunkSealer;
 import io.holdfast.chunk.Samples;
-import io.holdfast.chunk.Sealer;
 import io.holdfast.chunk.StoreException;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -29,7 +29,7 @@ class FolderFaultTest {
     private static final FolderChunkStore.Options SMALL = new FolderChunkStore.Options(8192);
 
     @TempDir Path temporary;
-    private Sealer sealer;
+    private ChunkSealer sealer;
 
     @BeforeEach
     void open() {
@@ -298,7 +298,7 @@ class FolderFaultTest {
                 waiters.add(
                         pool.submit(() -> {
                             byte[] frame;
-                            try (Sealer own = Samples.sealer()) {
+                            try (ChunkSealer own = Samples.sealer()) {
                                 frame = Samples.dataFrame(own, n, 500);
                             }
                             store.append(new UUID(0, n), frame, 0, frame.length);

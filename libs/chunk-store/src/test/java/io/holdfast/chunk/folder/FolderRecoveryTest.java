@@ -4,11 +4,11 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.holdfast.chunk.ChunkId;
-import io.holdfast.chunk.ChunkStore.Tailed;
+import io.holdfast.chunk.ChunkSealer;
+import io.holdfast.chunk.ChunkStore.TailEntry;
 import io.holdfast.chunk.Golden;
 import io.holdfast.chunk.LogPosition;
 import io.holdfast.chunk.Samples;
-import io.holdfast.chunk.Sealer;
 import io.holdfast.chunk.StoreException;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -46,7 +46,7 @@ class FolderRecoveryTest {
     /** Fills a store with {@code count} synced frames of about 300 bytes. */
     private void fill(Path folder, int from, int count) throws IOException {
         try (FolderChunkStore store = FolderChunkStore.open(folder, SMALL);
-                Sealer sealer = Samples.sealer()) {
+                ChunkSealer sealer = Samples.sealer()) {
             for (int i = from; i < from + count; i++) {
                 byte[] frame = Samples.dataFrame(sealer, i, 150 + 7 * (i % 20));
                 frames.add(frame);
@@ -84,7 +84,7 @@ class FolderRecoveryTest {
             assertThat(store.read(Samples.id(frame))).isEqualTo(frame);
         }
         assertThat(store.inventory())
-                .extracting(Tailed::id)
+                .extracting(TailEntry::id)
                 .containsExactlyElementsOf(frames.stream().map(Samples::id).toList());
     }
 
@@ -117,12 +117,12 @@ class FolderRecoveryTest {
     void goldenFilesOfAStoreOpenAndAreWhatIsWritten() throws Exception {
         Path golden = temporary.resolve("golden");
         Files.createDirectories(golden.resolve("packs"));
-        StoreFile.write(Disk.REAL, golden, Samples.INCARNATION);
+        StoreIdentityFile.write(DiskIo.REAL, golden, Samples.INCARNATION);
         Files.write(pack(golden, 1), PackFormat.header(Samples.INCARNATION, 1, 0x53544d50));
         List<byte[]> piece = Samples.pieceFrames(3, 4);
         FolderChunkStore.Options options = new FolderChunkStore.Options(4096);
         try (FolderChunkStore store = FolderChunkStore.open(golden, options);
-                Sealer sealer = Samples.sealer()) {
+                ChunkSealer sealer = Samples.sealer()) {
             for (byte[] frame : piece.subList(0, piece.size() - 1)) {
                 store.append(Samples.SESSION, frame, 0, frame.length);
             }
@@ -152,13 +152,13 @@ class FolderRecoveryTest {
     @Test
     void cutAnywhereTheTailKeepsEveryWholeFrameAndGoesOn() throws Exception {
         fill(folder(), 0, 22);
-        List<Tailed> log = FolderChunkStore.readInventory(folder());
+        List<TailEntry> log = FolderChunkStore.readInventory(folder());
         int last = (int) log.getLast().after().pack();
         byte[] whole = Files.readAllBytes(pack(folder(), last));
         assertThat(index(folder(), last)).doesNotExist();
         Path crashed = temporary.resolve("crashed");
         copy(folder(), crashed);
-        try (Sealer sealer = Samples.sealer()) {
+        try (ChunkSealer sealer = Samples.sealer()) {
             byte[] more = Samples.dataFrame(sealer, 9999, 100);
             for (int length = 0; length <= whole.length; length++) { // every byte
                 Files.write(pack(crashed, last), Arrays.copyOf(whole, length));
@@ -166,13 +166,13 @@ class FolderRecoveryTest {
                 List<ChunkId> expected =
                         log.stream()
                                 .filter(t -> t.after().pack() < last || t.after().offset() <= cut)
-                                .map(Tailed::id)
+                                .map(TailEntry::id)
                                 .toList();
                 try (FolderChunkStore store =
                         FolderChunkStore.open(crashed, SMALL, new FaultyDisk())) {
                     assertThat(store.inventory())
                             .as("cut at %d of %d", length, whole.length)
-                            .extracting(Tailed::id)
+                            .extracting(TailEntry::id)
                             .isEqualTo(expected);
                     if (length % 50 == 0) {
                         assertThat(store.append(Samples.SESSION, more, 0, more.length)).isTrue();
@@ -202,7 +202,7 @@ class FolderRecoveryTest {
         try (FolderChunkStore store = FolderChunkStore.open(folder(), SMALL)) {
             assertThat(store.findings())
                     .singleElement()
-                    .satisfies(f -> assertThat(f.kind()).isEqualTo(Finding.Kind.TORN_TAIL));
+                    .satisfies(f -> assertThat(f.kind()).isEqualTo(RecoveryFinding.Kind.TORN_TAIL));
             assertHoldsAll(store);
         }
         assertThat(Files.size(pack(folder(), last))).isEqualTo(whole.length);
@@ -212,7 +212,7 @@ class FolderRecoveryTest {
     @Test
     void aFlippedBitAnywhereCostsAtMostItsOwnFrameAndIsNamed() throws Exception {
         fill(folder(), 0, 16);
-        List<Tailed> log = FolderChunkStore.readInventory(folder());
+        List<TailEntry> log = FolderChunkStore.readInventory(folder());
         int last = (int) log.getLast().after().pack();
         assertThat(last).isGreaterThanOrEqualTo(2);
         Path hurt = temporary.resolve("hurt");
@@ -276,8 +276,9 @@ class FolderRecoveryTest {
         Files.write(index(folder(), 2), new byte[10]);
         try (FolderChunkStore store = FolderChunkStore.open(folder(), SMALL)) {
             assertThat(store.findings())
-                    .extracting(Finding::kind)
-                    .containsExactly(Finding.Kind.INDEX_REBUILT, Finding.Kind.INDEX_REBUILT);
+                    .extracting(RecoveryFinding::kind)
+                    .containsExactly(
+                            RecoveryFinding.Kind.INDEX_REBUILT, RecoveryFinding.Kind.INDEX_REBUILT);
             assertThat(store.findings().get(0).message()).contains("0000000001", "missing");
             assertThat(store.findings().get(1).message()).contains("0000000002", "damaged");
             assertHoldsAll(store);
@@ -296,7 +297,7 @@ class FolderRecoveryTest {
             assertThat(store.findings())
                     .singleElement()
                     .satisfies(f -> {
-                        assertThat(f.kind()).isEqualTo(Finding.Kind.PACK_LOST);
+                        assertThat(f.kind()).isEqualTo(RecoveryFinding.Kind.PACK_LOST);
                         assertThat(f.message()).contains("0000000002");
                     });
             long held = frames.stream().filter(f -> store.holds(Samples.id(f))).count();
@@ -311,7 +312,9 @@ class FolderRecoveryTest {
         }
         Files.delete(index(folder(), 2));
         try (FolderChunkStore store = FolderChunkStore.open(folder(), SMALL)) {
-            assertThat(store.findings()).extracting(Finding::kind).contains(Finding.Kind.PACK_LOST);
+            assertThat(store.findings())
+                    .extracting(RecoveryFinding::kind)
+                    .contains(RecoveryFinding.Kind.PACK_LOST);
         }
     }
 
@@ -323,7 +326,7 @@ class FolderRecoveryTest {
         try (FolderChunkStore store = FolderChunkStore.open(folder(), SMALL)) {
             assertThat(store.findings())
                     .singleElement()
-                    .satisfies(f -> assertThat(f.kind()).isEqualTo(Finding.Kind.DAMAGE));
+                    .satisfies(f -> assertThat(f.kind()).isEqualTo(RecoveryFinding.Kind.DAMAGE));
             assertThat(store.inventory()).filteredOn(t -> t.damage().isPresent()).isNotEmpty();
             ChunkId gone =
                     store.inventory().stream()
@@ -346,8 +349,8 @@ class FolderRecoveryTest {
         try (FolderChunkStore store = FolderChunkStore.open(folder(), SMALL)) {
             assertThat(store.incarnation()).isEqualTo(incarnation);
             assertThat(store.findings())
-                    .extracting(Finding::kind)
-                    .containsExactly(Finding.Kind.STORE_FILE_REBUILT);
+                    .extracting(RecoveryFinding::kind)
+                    .containsExactly(RecoveryFinding.Kind.STORE_FILE_REBUILT);
         }
         Files.writeString(folder().resolve("STORE"), "holdfastStore 2\nincarnation x\n");
         assertThatThrownBy(() -> FolderChunkStore.open(folder(), SMALL))
@@ -428,7 +431,7 @@ class FolderRecoveryTest {
     void anInterruptedThreadHarmsNobody() throws Exception {
         fill(folder(), 0, 30);
         try (FolderChunkStore store = FolderChunkStore.open(folder(), SMALL);
-                Sealer sealer = Samples.sealer()) {
+                ChunkSealer sealer = Samples.sealer()) {
             for (int i = 0; i < 50; i++) {
                 Thread.currentThread().interrupt();
                 byte[] more = Samples.dataFrame(sealer, 5000 + i, 400);

@@ -4,13 +4,13 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.holdfast.chunk.ChunkId;
-import io.holdfast.chunk.ChunkStore.Tailed;
+import io.holdfast.chunk.ChunkSealer;
+import io.holdfast.chunk.ChunkStore.TailEntry;
 import io.holdfast.chunk.EndedJobs;
 import io.holdfast.chunk.FrameKind;
 import io.holdfast.chunk.LogPosition;
 import io.holdfast.chunk.PieceHeader;
 import io.holdfast.chunk.Samples;
-import io.holdfast.chunk.Sealer;
 import io.holdfast.chunk.StoreException;
 import io.holdfast.chunk.gc.GcEffect;
 import io.holdfast.chunk.gc.GcEvent;
@@ -115,7 +115,7 @@ class FolderSweepTest {
         ChunkId gone = put(Samples.SESSION, first);
         put(Samples.SESSION, second);
         store.release(Samples.SESSION);
-        List<Tailed> before = store.inventory();
+        List<TailEntry> before = store.inventory();
         long bytes = store.usage().frameBytes();
         markTwice(Set.of(gone));
         assertThat(sweep()).isInstanceOf(GcEffect.Delete.class);
@@ -124,9 +124,10 @@ class FolderSweepTest {
             assertThat(ids(first)).noneMatch(this::holds);
             assertThatThrownBy(() -> store.read(gone)).isInstanceOf(StoreException.Missing.class);
             // Positions keep their meaning: what is left is what was there, in its order.
-            List<Tailed> left = before.stream().filter(t -> ids(second).contains(t.id())).toList();
+            List<TailEntry> left =
+                    before.stream().filter(t -> ids(second).contains(t.id())).toList();
             assertThat(store.inventory()).isEqualTo(left);
-            for (Tailed one : before) {
+            for (TailEntry one : before) {
                 assertThat(store.tail(one.after(), Integer.MAX_VALUE))
                         .isEqualTo(
                                 left.stream()
@@ -262,7 +263,7 @@ class FolderSweepTest {
         store = FolderChunkStore.open(folder, FolderChunkStore.Options.DEFAULT, disk);
         int count = PackFormat.MAX_FRAMES + 10;
         byte[] frame;
-        try (Sealer sealer = Samples.sealer()) {
+        try (ChunkSealer sealer = Samples.sealer()) {
             frame = Samples.dataFrame(sealer, 1, 0);
         }
         for (int i = 0; i < count; i++) {
@@ -375,7 +376,7 @@ class FolderSweepTest {
         List<byte[]> frames = Samples.pieceFrames(1, 40);
         put(Samples.SESSION, frames);
         store.release(Samples.SESSION);
-        Tailed node =
+        TailEntry node =
                 store.inventory().stream()
                         .filter(t -> t.kind() == FrameKind.NODE)
                         .findFirst()
@@ -495,9 +496,9 @@ class FolderSweepTest {
         part.add(Samples.like(header, header.record(), true).frame());
         day = header.record().backupTimeMicros() / DAY;
         put(Samples.SESSION, part);
-        Files.delete(RottenPacks.packOf(folder, part.getFirst()));
+        Files.delete(DamagedPacks.packOf(folder, part.getFirst()));
         reopen();
-        List<Tailed> left = store.inventory();
+        List<TailEntry> left = store.inventory();
         markTwice(Set.of());
         sweep();
         assertThat(store.inventory()).isEqualTo(left);

@@ -3,10 +3,10 @@ package io.holdfast.chunk.folder;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.holdfast.chunk.ChunkId;
-import io.holdfast.chunk.ChunkStore.Tailed;
+import io.holdfast.chunk.ChunkSealer;
+import io.holdfast.chunk.ChunkStore.TailEntry;
 import io.holdfast.chunk.Frame;
 import io.holdfast.chunk.Samples;
-import io.holdfast.chunk.Sealer;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.file.Files;
@@ -34,7 +34,7 @@ class ForgedRecordsTest {
     private final byte[] after = frame(2, 1000);
 
     private static byte[] frame(int seed, int length) {
-        try (Sealer sealer = Samples.sealer()) {
+        try (ChunkSealer sealer = Samples.sealer()) {
             return Samples.dataFrame(sealer, seed, length);
         }
     }
@@ -67,7 +67,7 @@ class ForgedRecordsTest {
     private List<ChunkId> openWith(byte[] tail) throws IOException {
         Files.write(pack(2), tail);
         try (FolderChunkStore store = FolderChunkStore.open(folder, SMALL, new FaultyDisk())) {
-            return store.inventory().stream().map(Tailed::id).toList();
+            return store.inventory().stream().map(TailEntry::id).toList();
         }
     }
 

@@ -3,12 +3,12 @@ package io.holdfast.chunk.folder;
 import static io.holdfast.chunk.folder.SimulatedPacks.id;
 
 import io.holdfast.chunk.ChunkId;
+import io.holdfast.chunk.ChunkSealer;
 import io.holdfast.chunk.ChunkStore;
-import io.holdfast.chunk.ClientView;
+import io.holdfast.chunk.ClientFrameScope;
 import io.holdfast.chunk.EndedJobs;
 import io.holdfast.chunk.LogPosition;
 import io.holdfast.chunk.Samples;
-import io.holdfast.chunk.Sealer;
 import io.holdfast.chunk.gc.GcEvent;
 import io.holdfast.standard.Epoch;
 import java.io.IOException;
@@ -90,13 +90,14 @@ final class IndexBenchmark {
 
     private void use() throws Exception {
         try (FolderChunkStore store = open();
-                Sealer sealer = Samples.sealer()) {
+                ChunkSealer sealer = Samples.sealer()) {
             took("open", 10);
             heap("heap when open", 64);
             rate("absent", 100_000, () -> ids(-1).stream().noneMatch(store::holds));
             rate("present, at random", 2_000, () -> ids(1).stream().allMatch(store::holds));
-            ClientView stranger =
-                    new ClientView(store.frames(UUID.randomUUID()), List.of(), Optional.empty());
+            ClientFrameScope stranger =
+                    new ClientFrameScope(
+                            store.frames(UUID.randomUUID()), List.of(), Optional.empty());
             rate(
                     "absent, to a client",
                     2_000,
@@ -122,7 +123,7 @@ final class IndexBenchmark {
     }
 
     private static boolean tail(FolderChunkStore store, LogPosition[] at) {
-        List<ChunkStore.Tailed> some = store.tail(at[0], BATCH);
+        List<ChunkStore.TailEntry> some = store.tail(at[0], BATCH);
         at[0] = some.size() < BATCH ? LogPosition.START : some.getLast().after();
         return some.stream().allMatch(frame -> frame.frameBytes() == FRAME_BYTES);
     }

@@ -7,8 +7,8 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import io.holdfast.chunk.ChunkSealer;
 import io.holdfast.chunk.Samples;
-import io.holdfast.chunk.Sealer;
 import io.holdfast.chunk.StoreException;
 import java.io.IOException;
 import java.io.RandomAccessFile;
@@ -166,8 +166,8 @@ class IndexRunsTest {
     void aRunOfAnotherStoreIsNotBelieved() throws Exception {
         fill();
         UUID other = UUID.randomUUID();
-        PackHome home = new FolderPackHome(folder, disk);
-        RunFolder runs = new RunFolder(folder, other, disk, news::add);
+        PackBackend home = new FolderPackBackend(folder, disk);
+        IndexRunFolder runs = new IndexRunFolder(folder, other, disk, news::add);
         assertThat(runs.open(FolderLoader.look(folder, home))).isEmpty();
         assertThat(news).singleElement().asString().contains("another store's");
         assertThat(SimulatedPacks.runs(folder)).isEmpty();
@@ -205,7 +205,7 @@ class IndexRunsTest {
         flip(fill(), 0);
         flip(packIndex(2), 100);
         try (FolderChunkStore store = open(SMALL);
-                Sealer sealer = Samples.sealer()) {
+                ChunkSealer sealer = Samples.sealer()) {
             assertThatThrownBy(() -> store.holds(id(0)))
                     .isInstanceOf(UncheckedIOException.class)
                     .hasMessageContaining("0000000002.idx is damaged")
@@ -218,8 +218,8 @@ class IndexRunsTest {
         try (FolderChunkStore store = open(SMALL)) {
             assertThat(store.holds(id(0))).isTrue();
             assertThat(store.findings())
-                    .extracting(Finding::kind)
-                    .contains(Finding.Kind.INDEX_REBUILT);
+                    .extracting(RecoveryFinding::kind)
+                    .contains(RecoveryFinding.Kind.INDEX_REBUILT);
         }
     }
 
@@ -242,7 +242,7 @@ class IndexRunsTest {
         SimulatedPacks.fill(folder, FRAMES, 100, 200);
         disk.room = 0;
         try (FolderChunkStore store = open(SMALL);
-                Sealer sealer = Samples.sealer()) {
+                ChunkSealer sealer = Samples.sealer()) {
             assertHolds(store, FRAMES);
             assertThat(SimulatedPacks.runs(folder)).isEmpty();
             disk.room = Long.MAX_VALUE;
@@ -259,9 +259,9 @@ class IndexRunsTest {
 
     @Test
     void readersGoOnWhileAThreadWritesRunsAndClosesOthers() throws Exception {
-        PackHome home = new FolderPackHome(folder, disk);
+        PackBackend home = new FolderPackBackend(folder, disk);
         SimulatedPacks.create(folder);
-        RunFolder runs = new RunFolder(folder, Samples.INCARNATION, disk, news::add);
+        IndexRunFolder runs = new IndexRunFolder(folder, Samples.INCARNATION, disk, news::add);
         ChunkIndex index = new ChunkIndex(runs, home, 4096);
         AtomicBoolean done = new AtomicBoolean();
         Runnable reading =
@@ -304,8 +304,8 @@ class IndexRunsTest {
     @Test
     void newRowsLeaveTheHeapWhileAMergeStandsStill() throws Exception {
         SimulatedPacks.create(folder);
-        RunFolder runs = new RunFolder(folder, Samples.INCARNATION, disk, news::add);
-        ChunkIndex index = new ChunkIndex(runs, new FolderPackHome(folder, disk), 4096);
+        IndexRunFolder runs = new IndexRunFolder(folder, Samples.INCARNATION, disk, news::add);
+        ChunkIndex index = new ChunkIndex(runs, new FolderPackBackend(folder, disk), 4096);
         CompletableFuture<Void> merging = new CompletableFuture<>();
         CompletableFuture<Void> mayMerge = new CompletableFuture<>();
         CompletableFuture<Void> lastRun = new CompletableFuture<>();

@@ -3,10 +3,10 @@ package io.holdfast.chunk.folder;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.holdfast.chunk.ChunkId;
-import io.holdfast.chunk.ChunkStore.Tailed;
+import io.holdfast.chunk.ChunkSealer;
+import io.holdfast.chunk.ChunkStore.TailEntry;
 import io.holdfast.chunk.LogPosition;
 import io.holdfast.chunk.Samples;
-import io.holdfast.chunk.Sealer;
 import io.holdfast.chunk.StoreException;
 import java.nio.file.Path;
 import java.util.ArrayList;
@@ -43,13 +43,13 @@ class PowerLossSimulation {
             for (Map.Entry<ChunkId, byte[]> frame : acknowledged.entrySet()) {
                 assertThat(store.read(frame.getKey()).length).isEqualTo(frame.getValue().length);
             }
-            for (Tailed listed : store.inventory()) {
+            for (TailEntry listed : store.inventory()) {
                 if (listed.damage().isEmpty()) {
                     store.read(listed.id());
                 }
             }
             Map<ChunkId, byte[]> pending = new LinkedHashMap<>();
-            try (Sealer sealer = Samples.sealer()) {
+            try (ChunkSealer sealer = Samples.sealer()) {
                 for (int step = random.nextInt(40); step > 0; step--) {
                     disk.room = random.nextInt(8) == 0 ? random.nextInt(500) : Long.MAX_VALUE;
                     disk.failingSyncs = random.nextInt(30) == 0 ? 1 : 0;
@@ -57,7 +57,7 @@ class PowerLossSimulation {
                         store.sync();
                         acknowledged.putAll(pending);
                         pending.clear();
-                        for (Tailed more : store.tail(cursor, 5)) {
+                        for (TailEntry more : store.tail(cursor, 5)) {
                             shipped.add(more.id());
                             cursor = more.after();
                         }
@@ -81,7 +81,7 @@ class PowerLossSimulation {
         }
         try (FolderChunkStore store = FolderChunkStore.open(folder, SMALL, disk)) {
             // A cursor of a replica never skips a frame, and never sees one twice.
-            for (Tailed more : store.tail(cursor, Integer.MAX_VALUE)) {
+            for (TailEntry more : store.tail(cursor, Integer.MAX_VALUE)) {
                 shipped.add(more.id());
             }
             assertThat(shipped).doesNotHaveDuplicates().containsAll(acknowledged.keySet());

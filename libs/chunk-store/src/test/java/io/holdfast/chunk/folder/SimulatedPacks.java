@@ -24,8 +24,8 @@ final class SimulatedPacks {
 
     /** Makes a store without packs. */
     static void create(Path folder) throws IOException {
-        Files.createDirectories(folder.resolve(FolderPackHome.PACKS));
-        StoreFile.write(new FaultyDisk(), folder, Samples.INCARNATION);
+        Files.createDirectories(folder.resolve(FolderPackBackend.PACKS));
+        StoreIdentityFile.write(new FaultyDisk(), folder, Samples.INCARNATION);
     }
 
     /** Makes a store of so many frames of one length. */
@@ -48,10 +48,10 @@ final class SimulatedPacks {
     }
 
     /** Writes one pack and its index. */
-    static RunFile.Listing write(
+    static IndexRunFile.Listing write(
             Path folder, int pack, List<PackIndexFile.Entry> entries, long bytes)
             throws IOException {
-        Path packs = folder.resolve(FolderPackHome.PACKS);
+        Path packs = folder.resolve(FolderPackBackend.PACKS);
         Path file = packs.resolve(PackFormat.packName(pack));
         try (RandomAccessFile out = new RandomAccessFile(file.toFile(), "rw")) {
             out.write(PackFormat.header(Samples.INCARNATION, pack, 1));
@@ -59,15 +59,15 @@ final class SimulatedPacks {
         }
         byte[] index = PackIndexFile.write(Samples.INCARNATION, pack, bytes, entries);
         Files.write(packs.resolve(PackFormat.indexName(pack)), index);
-        return RunFile.Listing.of(pack, entries, bytes, bytes, PackIndexFile.digest(index));
+        return IndexRunFile.Listing.of(pack, entries, bytes, bytes, PackIndexFile.digest(index));
     }
 
     /** The files of a store's index, by name. */
     static List<Path> runs(Path folder) throws IOException {
-        if (Files.notExists(folder.resolve(RunFolder.NAME))) {
+        if (Files.notExists(folder.resolve(IndexRunFolder.NAME))) {
             return List.of();
         }
-        try (var files = Files.list(folder.resolve(RunFolder.NAME))) {
+        try (var files = Files.list(folder.resolve(IndexRunFolder.NAME))) {
             return files.sorted().toList();
         }
     }

@@ -4,7 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.holdfast.chunk.ChunkId;
-import io.holdfast.chunk.Reach;
+import io.holdfast.chunk.ReachableFrames;
 import io.holdfast.chunk.gc.GcEvent.Order;
 import io.holdfast.chunk.gc.GcEvent.Standing;
 import io.holdfast.chunk.gc.GcPlan.Group;
@@ -35,7 +35,7 @@ class GcPlanTest {
             for (int i = 0; i < end; i++) {
                 children[i] = i < 10 ? new int[0] : random.ints(3, 0, i).toArray();
             }
-            Fossils fossils = new Fossils();
+            FrameGcStates fossils = new FrameGcStates();
             BitSet some = new BitSet();
             random.ints(20, 0, end).forEach(some::set);
             fossils.fossilise(1, Set.of(), some, 30);
@@ -93,7 +93,7 @@ class GcPlanTest {
                                 f -> 1,
                                 f -> new int[0],
                                 new BitSet(),
-                                new Fossils(),
+                                new FrameGcStates(),
                                 GcState.fresh(GcState.Config.DEFAULT, ONE),
                                 ORDER,
                                 CALM,
@@ -109,7 +109,7 @@ class GcPlanTest {
                         .mapToObj(n -> new Root(new UUID(2, 1), n, n == 1, "so", n == 1))
                         .toList();
         List<Integer> read = new ArrayList<>();
-        Reach.Graph graph =
+        ReachableFrames.Graph graph =
                 frame -> {
                     read.add(frame);
                     return frame == 0 ? new int[0] : new int[] {0};
@@ -122,7 +122,7 @@ class GcPlanTest {
                         f -> 1,
                         graph,
                         new BitSet(),
-                        new Fossils(),
+                        new FrameGcStates(),
                         GcState.fresh(GcState.Config.DEFAULT, ONE),
                         ORDER,
                         CALM,
@@ -139,7 +139,7 @@ class GcPlanTest {
         // 0,1 below piece 2, which stays; 3 below piece 4, which has expired; 5 of nobody; 6
         // pinned.
         int[][] children = {{}, {}, {0, 1}, {}, {3}, {}, {}};
-        Fossils fossils = new Fossils();
+        FrameGcStates fossils = new FrameGcStates();
         fossils.pin(new UUID(1, 1), 6);
         List<Root> roots =
                 List.of(

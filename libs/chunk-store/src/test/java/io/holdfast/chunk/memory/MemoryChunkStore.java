@@ -2,8 +2,8 @@ package io.holdfast.chunk.memory;
 
 import io.holdfast.chunk.ChunkId;
 import io.holdfast.chunk.ChunkStore;
-import io.holdfast.chunk.ClientView;
-import io.holdfast.chunk.ClosureProof;
+import io.holdfast.chunk.ClientFrameScope;
+import io.holdfast.chunk.CompletenessProof;
 import io.holdfast.chunk.Frame;
 import io.holdfast.chunk.FrameKind;
 import io.holdfast.chunk.LogPosition;
@@ -33,7 +33,7 @@ public final class MemoryChunkStore implements ChunkStore {
     private final Map<ChunkId, Integer> numbers = new HashMap<>();
     private final Map<ChunkId, Integer> places = new HashMap<>();
     private final BitSet damaged = new BitSet();
-    private final ClosureProof proof = new ClosureProof();
+    private final CompletenessProof proof = new CompletenessProof();
     private int durable;
     private long end;
     private boolean closed;
@@ -111,7 +111,7 @@ public final class MemoryChunkStore implements ChunkStore {
     }
 
     @Override
-    public ClientView.Frames frames(UUID session) {
+    public ClientFrameScope.Frames frames(UUID session) {
         return new View();
     }
 
@@ -152,14 +152,14 @@ public final class MemoryChunkStore implements ChunkStore {
     }
 
     @Override
-    public synchronized List<Tailed> tail(LogPosition from, int maxFrames) {
-        List<Tailed> tail = new ArrayList<>();
+    public synchronized List<TailEntry> tail(LogPosition from, int maxFrames) {
+        List<TailEntry> tail = new ArrayList<>();
         for (int i = 0; i < durable && tail.size() < maxFrames; i++) {
             Held held = log.get(i);
             LogPosition after = new LogPosition(1, held.end);
             if (after.compareTo(from) > 0) {
                 tail.add(
-                        new Tailed(
+                        new TailEntry(
                                 held.id,
                                 held.kind,
                                 held.frame.length,
@@ -215,7 +215,7 @@ public final class MemoryChunkStore implements ChunkStore {
         closed = true;
     }
 
-    private final class View implements ClientView.Frames {
+    private final class View implements ClientFrameScope.Frames {
         @Override
         public int append(byte[] frame, int offset, int length) throws IOException {
             synchronized (MemoryChunkStore.this) {

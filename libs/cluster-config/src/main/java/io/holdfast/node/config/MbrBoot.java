@@ -1,6 +1,6 @@
 package io.holdfast.node.config;
 
-import io.holdfast.common.FileAccess;
+import io.holdfast.common.FileAccessCheck;
 import io.holdfast.common.config.ConfigException;
 import io.holdfast.standard.FormatException;
 import io.holdfast.standard.Mbr;
@@ -72,7 +72,7 @@ public final class MbrBoot {
 
     /** What a file says, whoever has signed it. @throws IOException when it is no MBR */
     public static Mbr read(Path file) throws IOException {
-        FileAccess.requireReadable(file);
+        FileAccessCheck.requireReadable(file);
         if (!Files.isRegularFile(file)) {
             throw new IOException(
                     "There is no MBR at " + file + ". Name a copy of it, of any node: --mbr PATH");
@@ -108,7 +108,7 @@ public final class MbrBoot {
             return NodeConfig.load(below(mbr, configured.getFirst()), mbr);
         }
         if (configured.isEmpty()) {
-            FileAccess.requireReadable(below(mbr, here.getFirst()));
+            FileAccessCheck.requireReadable(below(mbr, here.getFirst()));
         }
         String which =
                 configured.isEmpty()

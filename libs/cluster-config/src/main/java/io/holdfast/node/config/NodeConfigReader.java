@@ -1,6 +1,6 @@
 package io.holdfast.node.config;
 
-import io.holdfast.common.FileAccess;
+import io.holdfast.common.FileAccessCheck;
 import io.holdfast.common.config.ConfigException;
 import io.holdfast.common.config.ConfigException.Problem;
 import io.holdfast.common.config.YamlSection;
@@ -9,7 +9,7 @@ import io.holdfast.standard.FormatException;
 import io.holdfast.standard.Letters;
 import io.holdfast.standard.Site;
 import io.holdfast.standard.TextFiles;
-import io.holdfast.transport.pki.FormatOneIdentity;
+import io.holdfast.transport.pki.LegacyIdentityDetector;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.InvalidPathException;
@@ -59,7 +59,7 @@ final class NodeConfigReader {
         }
         NodeConfig config =
                 new NodeConfigReader(file, mbr).parse(TextFiles.decode(Files.readAllBytes(file)));
-        FormatOneIdentity.refuse(config.identity(), "The node of " + file);
+        LegacyIdentityDetector.refuse(config.identity(), "The node of " + file);
         return config;
     }
 
@@ -242,7 +242,7 @@ final class NodeConfigReader {
     }
 
     private static String missing(Path file) {
-        return FileAccess.denied(file).orElse("no such file: " + file);
+        return FileAccessCheck.denied(file).orElse("no such file: " + file);
     }
 
     private static Optional<NodeConfig.Listen> listen(

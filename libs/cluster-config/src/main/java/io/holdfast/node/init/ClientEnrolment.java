@@ -9,7 +9,7 @@ import io.holdfast.standard.Endpoint;
 import io.holdfast.standard.Resource;
 import io.holdfast.standard.Site;
 import io.holdfast.transport.auth.CertificateAuthority;
-import io.holdfast.transport.pki.Credentials;
+import io.holdfast.transport.pki.MemberCredentials;
 import io.holdfast.transport.pki.Pem;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -89,15 +89,15 @@ public final class ClientEnrolment {
         }
 
         private void add(String name, Site site, Endpoint address) throws IOException {
-            Path folder = ClusterFiles.agent(cluster, name + "-" + site.word());
+            Path folder = ClusterFolderLayout.agent(cluster, name + "-" + site.word());
             for (int again = 2; Files.exists(folder); again++) {
-                folder = ClusterFiles.agent(cluster, name + "-" + site.word() + "-" + again);
+                folder = ClusterFolderLayout.agent(cluster, name + "-" + site.word() + "-" + again);
             }
             Agent agent = new Agent(site, folder, CertificateAuthority.generateKeyPair(random));
             all.add(agent);
-            ClusterFiles.folder(agent.identity());
+            ClusterFolderLayout.folder(agent.identity());
             Pem.writeKey(agent.identity().resolve("key.pem"), agent.pair().getPrivate());
-            ClusterFiles.write(
+            ClusterFolderLayout.write(
                     folder.resolve("agent.json"),
                     AgentConfig.first(CertificateAuthority.clusterOf(root), address));
         }
@@ -125,8 +125,8 @@ public final class ClientEnrolment {
             for (Agent agent : all) {
                 next =
                         next.withOptional(
-                                RecordedKey.field(agent.site()),
-                                new RecordedKey(
+                                AgentPublicKey.field(agent.site()),
+                                new AgentPublicKey(
                                                 since.truncatedTo(ChronoUnit.SECONDS),
                                                 agent.pair().getPublic())
                                         .print());
@@ -144,7 +144,7 @@ public final class ClientEnrolment {
         /** Third step, once the record has the keys: writes the certificates. */
         public void certify(Certifier certifier) throws IOException {
             for (Agent agent : all) {
-                new Credentials(
+                new MemberCredentials(
                                 root,
                                 certifier.certify(client, agent.site()),
                                 agent.pair().getPrivate())
@@ -155,7 +155,7 @@ public final class ClientEnrolment {
         /** Removes the folders again: the client was refused. */
         public void undo() throws IOException {
             for (Agent agent : all) {
-                ClusterFiles.delete(agent.folder());
+                ClusterFolderLayout.delete(agent.folder());
             }
         }
     }

@@ -22,9 +22,9 @@ import io.holdfast.standard.ScheduleResource;
 import io.holdfast.standard.Site;
 import io.holdfast.standard.Uuid7;
 import io.holdfast.transport.auth.CertificateAuthority;
-import io.holdfast.transport.pki.Credentials;
+import io.holdfast.transport.pki.MemberCredentials;
 import io.holdfast.transport.tls.PeerIdentity;
-import io.holdfast.transport.tls.Revocations;
+import io.holdfast.transport.tls.RevocationLookup;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
@@ -75,7 +75,7 @@ public final class ClusterInit {
 
     private final InstantSource clock;
     private final SecureRandom random;
-    private Optional<Pass> firstUser = Optional.empty();
+    private Optional<AccountToken> firstUser = Optional.empty();
 
     /** With the clock for validity and ids, and the source of every key. */
     public ClusterInit(InstantSource clock, SecureRandom random) {
@@ -84,8 +84,8 @@ public final class ClusterInit {
     }
 
     /** Lets the cluster begin with an administrator for the console, and gives what stands in that one's link. */
-    public Pass inviteFirstUser() {
-        firstUser = Optional.of(new Pass(id(), Seal.random(random)));
+    public AccountToken inviteFirstUser() {
+        firstUser = Optional.of(new AccountToken(id(), SealingKey.random(random)));
         return firstUser.get();
     }
 
@@ -105,7 +105,7 @@ public final class ClusterInit {
      */
     public Mbr create(Path folder, ClusterPlan plan, String operator, char[] passphrase)
             throws IOException {
-        if (ClusterFiles.isOccupied(folder)) {
+        if (ClusterFolderLayout.isOccupied(folder)) {
             throw new IOException(
                     "Folder "
                             + folder
@@ -115,7 +115,7 @@ public final class ClusterInit {
         try {
             return write(folder, plan, operator, passphrase);
         } catch (IOException | RuntimeException e) {
-            ClusterFiles.delete(folder);
+            ClusterFolderLayout.delete(folder);
             throw e;
         }
     }
@@ -141,14 +141,14 @@ public final class ClusterInit {
         KeyPair clusterKey = CertificateAuthority.generateKeyPair(random);
         String mbrText = MbrFormat.print(mbr, clusterKey.getPrivate());
 
-        ClusterFiles.folder(folder);
+        ClusterFolderLayout.folder(folder);
         CertificateAuthority root =
                 CertificateAuthority.createRoot(cluster, AUTHORITY_VALIDITY, clock, random);
-        root.seal(ClusterFiles.rootAuthority(folder), passphrase);
+        root.seal(ClusterFolderLayout.rootAuthority(folder), passphrase);
         CertificateAuthority members = root.createIssuing("members", AUTHORITY_VALIDITY);
-        members.seal(ClusterFiles.members(folder), passphrase);
-        NodeEnrolment enrolment = new NodeEnrolment(members, Revocations.NONE, clock);
-        MbrKeys keys = MbrKeys.of(Keepsakes.issuer(folder), cluster, clusterKey, random);
+        members.seal(ClusterFolderLayout.members(folder), passphrase);
+        NodeEnrolment enrolment = new NodeEnrolment(members, RevocationLookup.NONE, clock);
+        MbrKeys keys = MbrKeys.of(EscrowedFiles.issuer(folder), cluster, clusterKey, random);
         DurableFile.writePrivate(
                 folder.resolve("mbr.json"),
                 (mbrText + MbrFormat.keysLine(keys.toJson())).getBytes(StandardCharsets.UTF_8));
@@ -158,8 +158,8 @@ public final class ClusterInit {
         if (firstUser.isPresent()) {
             resources.add(invited(firstUser.get(), members, operator, own));
         }
-        String seed = SeedFile.print(resources);
-        ClusterFiles.write(folder.resolve("resources.json"), seed);
+        String seed = ResourceSeedFile.print(resources);
+        ClusterFolderLayout.write(folder.resolve("resources.json"), seed);
         List<OperatorContext.Node> contextNodes = new ArrayList<>();
         for (Site site : plan.sites()) {
             for (NodeAddress node : plan.nodes(site)) {
@@ -170,10 +170,12 @@ public final class ClusterInit {
                                 plan.storagePort(site),
                                 plan.device(site))
                         .write(
-                                ClusterFiles.node(folder, node.id()),
+                                ClusterFolderLayout.node(folder, node.id()),
                                 enrolment,
                                 site == Site.LOCAL ? Optional.of(seed) : Optional.empty());
-                Keepsakes.issuer(folder).at(site).save(ClusterFiles.node(folder, node.id()));
+                EscrowedFiles.issuer(folder)
+                        .at(site)
+                        .save(ClusterFolderLayout.node(folder, node.id()));
                 if (site != Site.WITNESS) {
                     contextNodes.add(
                             new OperatorContext.Node(
@@ -182,28 +184,29 @@ public final class ClusterInit {
             }
         }
 
-        ClusterFiles.write(
-                ClusterFiles.context(folder),
+        ClusterFolderLayout.write(
+                ClusterFolderLayout.context(folder),
                 OperatorContext.print(
                         cluster, plan.name(), operator, "identity", "..", contextNodes));
         return mbr;
     }
 
     private Resource invited(
-            Pass link, CertificateAuthority members, String operator, Path identity)
+            AccountToken link, CertificateAuthority members, String operator, Path identity)
             throws IOException {
         String name = firstUser(operator);
-        Credentials user = members.enrol(PeerIdentity.OPERATOR, name, MEMBER_VALIDITY, List.of());
-        return Account.begin(link.account(), name, user.chain(), operator)
+        MemberCredentials user =
+                members.enrol(PeerIdentity.OPERATOR, name, MEMBER_VALIDITY, List.of());
+        return UserAccount.begin(link.account(), name, user.chain(), operator)
                 .underLink(
                         link,
                         clock.instant().plus(FIRST_LINK),
-                        Wallet.of(user.key(), identity),
+                        AccountSecrets.of(user.key(), identity),
                         random)
                 .toResource();
     }
 
-    private static DomainShare share(List<Resource> resources, char[] passphrase)
+    private static DomainEnrolmentKey share(List<Resource> resources, char[] passphrase)
             throws IOException {
         DomainKeyResource key =
                 resources.stream()
@@ -212,7 +215,7 @@ public final class ClusterInit {
                         .findFirst()
                         .orElseThrow();
         try {
-            return DomainShare.of(key.domain(), DomainSecret.open(key, passphrase));
+            return DomainEnrolmentKey.of(key.domain(), DomainSecret.open(key, passphrase));
         } catch (WrongPassphrase e) {
             throw new IllegalStateException("The passphrase does not open what it has sealed", e);
         }

@@ -6,9 +6,9 @@ import io.holdfast.standard.Json;
 import io.holdfast.standard.JsonView;
 import io.holdfast.standard.Resource;
 import io.holdfast.transport.auth.CertificateAuthority;
-import io.holdfast.transport.join.Token;
+import io.holdfast.transport.join.JoinToken;
 import io.holdfast.transport.tls.PeerIdentity;
-import io.holdfast.transport.tls.Revocations;
+import io.holdfast.transport.tls.RevocationLookup;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -58,7 +58,7 @@ public record Invitation(
     /** Of a node: it has never run. */
     public static final String FIRST = "first";
 
-    /** Who has taken it: {@code Knock.claim()}. */
+    /** Who has taken it: {@code JoinRequest.claim()}. */
     public static final String CLAIM = "claim";
 
     private static final String VOUCHER = "voucher";
@@ -125,7 +125,7 @@ public record Invitation(
 
     /** Any resource as it is listed. A parcel leaves by the door alone: else an old token and any operator's account would open it. */
     public static ResourceView shown(Resource resource, long version) {
-        ResourceView view = Account.withoutSecrets(ResourceView.of(resource, version));
+        ResourceView view = UserAccount.withoutSecrets(ResourceView.of(resource, version));
         return resource.type() == Resource.Type.INVITATION
                 ? view.without(PARCEL).without(SCRIPT)
                 : view;
@@ -151,12 +151,12 @@ public record Invitation(
     /** Whether that is the proof of its token. */
     public boolean isProvedBy(String proof) {
         return MessageDigest.isEqual(
-                Token.digest(proof).getBytes(StandardCharsets.UTF_8),
+                JoinToken.digest(proof).getBytes(StandardCharsets.UTF_8),
                 verifier.getBytes(StandardCharsets.UTF_8));
     }
 
     /** Why nobody can use it any more; empty while it is good. */
-    public Optional<String> ended(Instant now, Revocations revocations) {
+    public Optional<String> ended(Instant now, RevocationLookup revocations) {
         if (now.isAfter(until)) {
             return Optional.of("expired at " + until);
         }

@@ -4,7 +4,7 @@ import io.holdfast.chunk.KeySlot;
 import io.holdfast.standard.Json;
 import io.holdfast.standard.JsonView;
 import io.holdfast.standard.MbrFormat;
-import io.holdfast.transport.pki.Keys;
+import io.holdfast.transport.pki.EcKeys;
 import io.holdfast.transport.pki.Pem;
 import java.security.KeyPair;
 import java.security.PublicKey;
@@ -19,14 +19,14 @@ import java.util.UUID;
  *
  * @param clusterKey the private half, as a {@link KeySlot} in base64
  */
-public record MbrKeys(Keepsakes issuer, PublicKey clusterPublicKey, String clusterKey) {
+public record MbrKeys(EscrowedFiles issuer, PublicKey clusterPublicKey, String clusterKey) {
     /** What to do about an MBR without them. */
     public static final String HOW_TO_GET =
             "A node writes them into its mbr.json when it starts with the folder ca, of any operator, beside its node.yml.";
 
     /** Of a sealed issuer and the cluster's key. */
     public static MbrKeys of(
-            Keepsakes issuer, UUID cluster, KeyPair clusterKey, SecureRandom random) {
+            EscrowedFiles issuer, UUID cluster, KeyPair clusterKey, SecureRandom random) {
         PublicKey holder =
                 Pem.certificates(issuer.files().getOrDefault("ca/cert.pem", ""))
                         .getFirst()
@@ -57,8 +57,8 @@ public record MbrKeys(Keepsakes issuer, PublicKey clusterPublicKey, String clust
     public static MbrKeys of(Json json) {
         JsonView view = json.view();
         return new MbrKeys(
-                new Keepsakes(view.get("issuer").strings()),
-                Keys.publicKey(view.string("clusterPublicKey")),
+                new EscrowedFiles(view.get("issuer").strings()),
+                EcKeys.publicKey(view.string("clusterPublicKey")),
                 view.string("clusterKey"));
     }
 
@@ -66,7 +66,7 @@ public record MbrKeys(Keepsakes issuer, PublicKey clusterPublicKey, String clust
     public Json toJson() {
         return Json.object()
                 .put("issuer", Json.strings(issuer.files()))
-                .put("clusterPublicKey", Keys.print(clusterPublicKey))
+                .put("clusterPublicKey", EcKeys.print(clusterPublicKey))
                 .put("clusterKey", clusterKey)
                 .build();
     }

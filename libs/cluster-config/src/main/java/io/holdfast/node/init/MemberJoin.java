@@ -8,9 +8,9 @@ import io.holdfast.standard.Json;
 import io.holdfast.standard.JsonView;
 import io.holdfast.standard.MbrFormat;
 import io.holdfast.transport.auth.CertificateAuthority;
-import io.holdfast.transport.join.Newcomer;
-import io.holdfast.transport.pki.Credentials;
-import io.holdfast.transport.pki.Keys;
+import io.holdfast.transport.join.JoinClient;
+import io.holdfast.transport.pki.EcKeys;
+import io.holdfast.transport.pki.MemberCredentials;
 import io.holdfast.transport.pki.Pem;
 import io.holdfast.transport.tls.PeerIdentity;
 import java.io.IOException;
@@ -32,30 +32,30 @@ public final class MemberJoin {
     private final JsonView parcel;
     private final JsonView answer;
     private final CertificateAuthority deputy;
-    private final Keepsakes keepsakes;
+    private final EscrowedFiles escrowed;
 
     /** Of an invitation that was taken. */
-    public MemberJoin(Newcomer.Welcome welcome, InstantSource clock, SecureRandom random) {
+    public MemberJoin(JoinClient.Response welcome, InstantSource clock, SecureRandom random) {
         this.parcel = welcome.parcel();
         this.answer = welcome.answer();
         this.deputy =
                 CertificateAuthority.of(
-                        new Credentials(
+                        new MemberCredentials(
                                 welcome.root(),
                                 Pem.certificates(parcel.string("deputy")),
-                                Keys.privateKey(parcel.string("deputyKey"))),
+                                EcKeys.privateKey(parcel.string("deputyKey"))),
                         clock,
                         random);
-        this.keepsakes = new Keepsakes(parcel.get("files").strings());
+        this.escrowed = new EscrowedFiles(parcel.get("files").strings());
     }
 
     private static Json.Builder parcel(
-            String id, CertificateAuthority deputy, Keepsakes keepsakes) {
+            String id, CertificateAuthority deputy, EscrowedFiles escrowed) {
         return Json.object()
                 .put("id", id)
                 .put("deputy", Pem.text(deputy.chain()))
-                .put("deputyKey", Keys.print(deputy.credentials().key()))
-                .put("files", Json.strings(keepsakes.files()));
+                .put("deputyKey", EcKeys.print(deputy.credentials().key()))
+                .put("files", Json.strings(escrowed.files()));
     }
 
     /**
@@ -67,16 +67,16 @@ public final class MemberJoin {
     public static Json.Builder forNode(
             String id,
             CertificateAuthority deputy,
-            Keepsakes keepsakes,
+            EscrowedFiles escrowed,
             Endpoint media,
             boolean first) {
-        return parcel(id, deputy, keepsakes).put("media", media.toString()).put("first", first);
+        return parcel(id, deputy, escrowed).put("media", media.toString()).put("first", first);
     }
 
     /** What is sealed for an operator, by the one whose context this is. */
     public static Json.Builder forOperator(
-            String id, CertificateAuthority deputy, Keepsakes keepsakes, OperatorContext of) {
-        return parcel(id, deputy, keepsakes.neededBy(deputy.chain().getFirst()))
+            String id, CertificateAuthority deputy, EscrowedFiles escrowed, OperatorContext of) {
+        return parcel(id, deputy, escrowed.neededBy(deputy.chain().getFirst()))
                 .put(
                         "context",
                         OperatorContext.print(
@@ -103,7 +103,7 @@ public final class MemberJoin {
                         deputy.chain().getFirst().getNotBefore().toInstant(),
                         ClusterInit.MEMBER_VALIDITY,
                         List.of()),
-                keepsakes);
+                escrowed);
     }
 
     /**
@@ -114,7 +114,7 @@ public final class MemberJoin {
      * @return its {@code node.yml}
      */
     public Path node(Path cluster) throws IOException, ConfigException {
-        Path home = ClusterFiles.node(cluster, id());
+        Path home = ClusterFolderLayout.node(cluster, id());
         Path file = home.resolve("node.yml");
         NodeEnrolment enrolment = NodeEnrolment.byDeputy(deputy);
         if (Files.exists(file)) {
@@ -133,19 +133,19 @@ public final class MemberJoin {
         } else {
             create(home, enrolment);
         }
-        keepsakes.save(home);
+        escrowed.save(home);
         return file;
     }
 
     /** As a draft first, and {@code node.yml} last: a folder with one is whole. Disks may be mounted in it already. */
     private void create(Path home, NodeEnrolment enrolment) throws IOException {
         Path draft = home.resolve(".joining");
-        ClusterFiles.delete(draft);
+        ClusterFolderLayout.delete(draft);
         Endpoint media = Endpoint.parse(parcel.string("media"));
         KeyPair clusterKey =
                 new KeyPair(
-                        Keys.publicKey(answer.string("clusterPublicKey")),
-                        Keys.privateKey(answer.string("clusterKey")));
+                        EcKeys.publicKey(answer.string("clusterPublicKey")),
+                        EcKeys.privateKey(answer.string("clusterKey")));
         Path file =
                 new NodeFolder(
                                 MbrFormat.fromJson(answer.get("mbr").value()),
@@ -161,13 +161,13 @@ public final class MemberJoin {
             for (Path made : tree.sorted(Comparator.comparing(file::equals)).toList()) {
                 Path to = home.resolve(draft.relativize(made));
                 if (Files.isDirectory(made)) {
-                    ClusterFiles.folder(to);
+                    ClusterFolderLayout.folder(to);
                 } else {
                     DurableFile.writePrivate(to, Files.readAllBytes(made));
                 }
             }
         }
-        ClusterFiles.delete(draft);
+        ClusterFolderLayout.delete(draft);
         DurableFile.syncParent(home);
     }
 }

@@ -4,7 +4,7 @@ import io.holdfast.common.config.ConfigException;
 import io.holdfast.node.config.NodeConfig;
 import io.holdfast.transport.auth.CertificateAuthority;
 import io.holdfast.transport.tls.PeerIdentity;
-import io.holdfast.transport.tls.Revocations;
+import io.holdfast.transport.tls.RevocationLookup;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Instant;
@@ -15,7 +15,7 @@ import java.util.List;
 /** Gives a node new keys and certificates of every role that it has, and an issuer of agents. */
 public final class NodeEnrolment {
     private final CertificateAuthority members;
-    private final Revocations revocations;
+    private final RevocationLookup revocations;
     private final InstantSource clock;
 
     /**
@@ -24,7 +24,7 @@ public final class NodeEnrolment {
      * @param revocations new certificates begin after these
      */
     public NodeEnrolment(
-            CertificateAuthority members, Revocations revocations, InstantSource clock) {
+            CertificateAuthority members, RevocationLookup revocations, InstantSource clock) {
         this.members = members;
         this.revocations = revocations;
         this.clock = clock;
@@ -83,7 +83,7 @@ public final class NodeEnrolment {
     static NodeEnrolment byDeputy(CertificateAuthority deputy) {
         return new NodeEnrolment(
                 deputy,
-                Revocations.NONE,
+                RevocationLookup.NONE,
                 InstantSource.fixed(
                         deputy.chain()
                                 .getFirst()

@@ -1,7 +1,7 @@
 package io.holdfast.node.init;
 
 import io.holdfast.node.config.NodeConfig;
-import io.holdfast.node.config.RoleFile;
+import io.holdfast.node.config.SiteRoleFile;
 import io.holdfast.standard.Mbr;
 import io.holdfast.standard.MbrFormat;
 import io.holdfast.standard.NodeAddress;
@@ -36,9 +36,9 @@ public record NodeFolder(Mbr mbr, KeyPair clusterKey, String id, int storagePort
         Path identity = home.resolve("identity");
         enrolment.member(PeerIdentity.NODE, id, node.host(), identity);
         Pem.writeKey(identity.resolve("cluster-key.pem"), clusterKey.getPrivate());
-        ClusterFiles.write(
+        ClusterFolderLayout.write(
                 identity.resolve("cluster-pub.pem"),
-                ClusterFiles.publicKeyPem(clusterKey.getPublic()));
+                ClusterFolderLayout.publicKeyPem(clusterKey.getPublic()));
         if (node.roles().contains(NodeConfig.STORAGE)) {
             enrolment.member(
                     PeerIdentity.STORAGE, id, node.host(), home.resolve("storage-identity"));
@@ -50,14 +50,15 @@ public record NodeFolder(Mbr mbr, KeyPair clusterKey, String id, int storagePort
         if (site != Site.WITNESS && !node.isStorageNode()) {
             enrolment.issuer(id, home.resolve("issuer"));
         }
-        ClusterFiles.write(home.resolve("mbr.json"), MbrFormat.print(mbr, clusterKey.getPrivate()));
+        ClusterFolderLayout.write(
+                home.resolve("mbr.json"), MbrFormat.print(mbr, clusterKey.getPrivate()));
         if (seed.isPresent()) {
-            ClusterFiles.write(home.resolve("resources.json"), seed.get());
+            ClusterFolderLayout.write(home.resolve("resources.json"), seed.get());
         }
-        ClusterFiles.write(home.resolve("node.yml"), yaml(site, node, seed.isPresent()));
-        ClusterFiles.folder(home.resolve("data"));
+        ClusterFolderLayout.write(home.resolve("node.yml"), yaml(site, node, seed.isPresent()));
+        ClusterFolderLayout.folder(home.resolve("data"));
         String role = seed.isPresent() ? "ACTIVE" : site == Site.WITNESS ? "WITNESS" : "STANDBY";
-        new RoleFile(role, mbr.epoch(), mbr.lineage()).write(home.resolve("data/role.json"));
+        new SiteRoleFile(role, mbr.epoch(), mbr.lineage()).write(home.resolve("data/role.json"));
         return home.resolve("node.yml");
     }
 

@@ -9,7 +9,7 @@ import io.holdfast.standard.JsonView;
 import io.holdfast.standard.Mbr;
 import io.holdfast.standard.Site;
 import io.holdfast.standard.TextFiles;
-import io.holdfast.transport.pki.FormatOneIdentity;
+import io.holdfast.transport.pki.LegacyIdentityDetector;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
@@ -126,7 +126,7 @@ public record OperatorContext(
      */
     public static OperatorContext read(Path file) throws IOException {
         OperatorContext context = parse(TextFiles.decode(Files.readAllBytes(file)), file);
-        FormatOneIdentity.refuse(context.identity(), "The operator's context " + file);
+        LegacyIdentityDetector.refuse(context.identity(), "The operator's context " + file);
         return context;
     }
 

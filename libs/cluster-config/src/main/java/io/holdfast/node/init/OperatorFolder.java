@@ -4,7 +4,7 @@ import com.google.common.jimfs.Configuration;
 import com.google.common.jimfs.Jimfs;
 import io.holdfast.common.DurableFile;
 import io.holdfast.transport.auth.CertificateAuthority;
-import io.holdfast.transport.pki.Credentials;
+import io.holdfast.transport.pki.MemberCredentials;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.DirectoryStream;
@@ -27,9 +27,13 @@ public final class OperatorFolder {
      * @throws IOException when the folder is not empty or cannot be written
      */
     public static Path write(
-            Path home, OperatorContext of, String operator, Credentials credentials, Path issuer)
+            Path home,
+            OperatorContext of,
+            String operator,
+            MemberCredentials credentials,
+            Path issuer)
             throws IOException {
-        if (ClusterFiles.isOccupied(home)) {
+        if (ClusterFolderLayout.isOccupied(home)) {
             throw new IOException("Folder " + home + " is not empty. Name a new one with --folder");
         }
         try {
@@ -39,9 +43,9 @@ public final class OperatorFolder {
                     of.nodes(),
                     operator,
                     credentials,
-                    Keepsakes.issuer(issuer).withShares(of.identity()));
+                    EscrowedFiles.issuer(issuer).withShares(of.identity()));
         } catch (IOException | RuntimeException e) {
-            ClusterFiles.delete(home);
+            ClusterFolderLayout.delete(home);
             throw e;
         }
     }
@@ -57,8 +61,8 @@ public final class OperatorFolder {
             String clusterName,
             List<OperatorContext.Node> nodes,
             String operator,
-            Credentials credentials,
-            Keepsakes keepsakes)
+            MemberCredentials credentials,
+            EscrowedFiles escrowed)
             throws IOException {
         UUID cluster = CertificateAuthority.clusterOf(credentials.root());
         Path context = home.resolve("context.json");
@@ -75,19 +79,19 @@ public final class OperatorFolder {
                                 + there.name()
                                 + ". Move it away, and repeat this");
             }
-        } else if (Files.exists(identity) || Files.exists(ClusterFiles.members(home))) {
+        } else if (Files.exists(identity) || Files.exists(ClusterFolderLayout.members(home))) {
             throw new IOException(
                     "Folder "
                             + home
                             + " has somebody else's keys. Move them away, and repeat this");
         }
-        ClusterFiles.folder(home);
+        ClusterFolderLayout.folder(home);
         DurableFile.write(
                 context,
                 OperatorContext.print(cluster, clusterName, operator, "identity", ".", nodes)
                         .getBytes(StandardCharsets.UTF_8));
         credentials.save(identity);
-        keepsakes.neededBy(credentials.chain().getFirst()).save(home);
+        escrowed.neededBy(credentials.chain().getFirst()).save(home);
         return context;
     }
 
@@ -109,11 +113,13 @@ public final class OperatorFolder {
      */
     public static Path copy(OperatorContext of, Path home) throws IOException {
         copyFiles(of.identity(), home.resolve("identity"));
-        if (Files.isDirectory(ClusterFiles.members(of.clusterDir()))) {
-            copyFiles(ClusterFiles.members(of.clusterDir()), ClusterFiles.members(home));
+        if (Files.isDirectory(ClusterFolderLayout.members(of.clusterDir()))) {
+            copyFiles(
+                    ClusterFolderLayout.members(of.clusterDir()),
+                    ClusterFolderLayout.members(home));
         }
         Path context = home.resolve("context.json");
-        ClusterFiles.write(
+        ClusterFolderLayout.write(
                 context,
                 OperatorContext.print(
                         of.cluster(), of.name(), of.operator(), "identity", ".", of.nodes()));
@@ -121,7 +127,7 @@ public final class OperatorFolder {
     }
 
     private static void copyFiles(Path from, Path to) throws IOException {
-        ClusterFiles.folder(to);
+        ClusterFolderLayout.folder(to);
         try (DirectoryStream<Path> files = Files.newDirectoryStream(from, Files::isRegularFile)) {
             for (Path file : files) {
                 DurableFile.writePrivate(
@@ -132,6 +138,6 @@ public final class OperatorFolder {
 
     /** Removes the folder: the operator was refused. */
     public static void delete(Path home) throws IOException {
-        ClusterFiles.delete(home);
+        ClusterFolderLayout.delete(home);
     }
 }

@@ -3,12 +3,12 @@ package io.holdfast.node.init;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import io.holdfast.modeswitch.Placement;
-import io.holdfast.modeswitch.Resolution;
-import io.holdfast.modeswitch.ResolveTable;
-import io.holdfast.modeswitch.Resolver;
+import io.holdfast.modeswitch.AddressMap;
+import io.holdfast.modeswitch.AddressResolution;
+import io.holdfast.modeswitch.AddressResolver;
+import io.holdfast.modeswitch.EndpointPlacement;
 import io.holdfast.node.config.NodeConfig;
-import io.holdfast.node.config.RoleFile;
+import io.holdfast.node.config.SiteRoleFile;
 import io.holdfast.standard.Epoch;
 import io.holdfast.standard.FormatException;
 import io.holdfast.standard.Identifier;
@@ -19,7 +19,7 @@ import io.holdfast.standard.Resource;
 import io.holdfast.standard.Site;
 import io.holdfast.transport.auth.CertificateAuthority;
 import io.holdfast.transport.tls.PeerIdentity;
-import io.holdfast.transport.tls.Revocations;
+import io.holdfast.transport.tls.RevocationLookup;
 import io.holdfast.transport.tls.TlsMaterial;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
@@ -76,16 +76,16 @@ class ClusterInitTest {
                 assertThat(config.roles()).containsExactlyInAnyOrderElementsOf(node.roles());
                 assertThat(config.listen().host()).isEqualTo(node.host());
                 assertThat(config.seed().isPresent()).isEqualTo(site == Site.LOCAL);
-                assertThat(RoleFile.read(config.roleFile()))
+                assertThat(SiteRoleFile.read(config.roleFile()))
                         .contains(
-                                new RoleFile(
+                                new SiteRoleFile(
                                         site == Site.LOCAL ? "ACTIVE" : "STANDBY",
                                         Epoch.parse("1.local"),
                                         mbr.lineage()));
                 assertThat(
                                 MbrFormat.parse(
                                         Files.readString(config.mbr()),
-                                        ClusterFiles.readPublicKey(
+                                        ClusterFolderLayout.readPublicKey(
                                                 config.identity().resolve("cluster-pub.pem"))))
                         .isEqualTo(mbr);
                 assertThat(TlsMaterial.load(config.identity()).identity())
@@ -104,7 +104,7 @@ class ClusterInitTest {
                         .isEqualTo("rw-------");
             }
         }
-        OperatorContext context = OperatorContext.read(ClusterFiles.context(folder));
+        OperatorContext context = OperatorContext.read(ClusterFolderLayout.context(folder));
         assertThat(context.cluster()).isEqualTo(mbr.cluster());
         assertThat(context.nodes()).hasSize(6);
         assertThat(context.clusterDir()).isEqualTo(folder.toAbsolutePath().normalize());
@@ -148,7 +148,7 @@ class ClusterInitTest {
         }
         CertificateAuthority members =
                 CertificateAuthority.open(
-                        ClusterFiles.members(folder),
+                        ClusterFolderLayout.members(folder),
                         "correct horse".toCharArray(),
                         InstantSource.system(),
                         new SecureRandom());
@@ -156,7 +156,7 @@ class ClusterInitTest {
                 .isEqualTo("l1");
         assertThat(
                         CertificateAuthority.open(
-                                        ClusterFiles.rootAuthority(folder),
+                                        ClusterFolderLayout.rootAuthority(folder),
                                         "correct horse".toCharArray(),
                                         InstantSource.system(),
                                         new SecureRandom())
@@ -172,14 +172,14 @@ class ClusterInitTest {
         Path home = folder.resolve("nodes/l1");
         TlsMaterial before = TlsMaterial.load(home.resolve("identity"));
         Instant revoked = Instant.now().truncatedTo(ChronoUnit.SECONDS);
-        Revocations revocations =
+        RevocationLookup revocations =
                 subject ->
                         NodeEnrolment.subjects("l1").contains(subject)
                                 ? Optional.of(revoked)
                                 : Optional.empty();
         CertificateAuthority members =
                 CertificateAuthority.open(
-                        ClusterFiles.members(folder),
+                        ClusterFolderLayout.members(folder),
                         "correct horse".toCharArray(),
                         InstantSource.system(),
                         new SecureRandom());
@@ -208,7 +208,7 @@ class ClusterInitTest {
     void theSeedRewritesTheWorkedExample() throws Exception {
         Path folder = temp.resolve("c");
         init().create(folder, plan("p2-small"), "ada", "correct horse".toCharArray());
-        List<Resource> seed = SeedFile.read(folder.resolve("resources.json"));
+        List<Resource> seed = ResourceSeedFile.read(folder.resolve("resources.json"));
         assertThat(seed.stream().map(r -> r.type().word()).distinct())
                 .containsExactlyInAnyOrder(
                         "device",
@@ -219,15 +219,15 @@ class ClusterInitTest {
                         "group",
                         "operator",
                         "domain-key");
-        Resolution resolved =
-                Resolver.resolve(
+        AddressResolution resolved =
+                AddressResolver.resolve(
                         Identifier.parse(
                                 "127.10.11.44:6543?WRITE:IP:127.10.11.45,dedupe,catalog:main"
                                         + "?/mtree/backup/x"),
-                        Placement.at(Site.DR),
-                        ResolveTable.of(seed));
-        assertThat(resolved).isInstanceOf(Resolution.Resolved.class);
-        assertThat(((Resolution.Resolved) resolved).identifier().toString())
+                        EndpointPlacement.at(Site.DR),
+                        AddressMap.of(seed));
+        assertThat(resolved).isInstanceOf(AddressResolution.Resolved.class);
+        assertThat(((AddressResolution.Resolved) resolved).identifier().toString())
                 .isEqualTo(
                         "127.50.4.4:3456?WRITE:IP:127.50.4.4,dedupe,catalog:main?/mtree/backup/x");
     }

@@ -11,9 +11,9 @@ import java.util.UUID;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
-/** Commands, files and forms all make their resources through {@link Kind#resource}. */
+/** Commands, files and forms all make their resources through {@link ResourceKind#resource}. */
 class TypedValuesTest {
-    private static Map<String, String> stored(Kind kind, String key, String typed) {
+    private static Map<String, String> stored(ResourceKind kind, String key, String typed) {
         Map<String, String> words =
                 new HashMap<>(
                         switch (kind) {
@@ -74,7 +74,8 @@ class TypedValuesTest {
                     CLIENT | drAddress | db2 | db2:3456
                     ALERT | gather | 1 min 30 s | 90s
                     """)
-    void storesTheFormThatOlderNodesRead(Kind kind, String key, String typed, String stored) {
+    void storesTheFormThatOlderNodesRead(
+            ResourceKind kind, String key, String typed, String stored) {
         assertThat(stored(kind, key, typed)).containsEntry(key, stored);
     }
 
@@ -97,7 +98,7 @@ class TypedValuesTest {
                     CLIENT | bandwidth | 20Mb | for bits
                     CLIENT | critical | maybe | true or false
                     """)
-    void refusesWhatIsAmbiguous(Kind kind, String key, String typed, String advice) {
+    void refusesWhatIsAmbiguous(ResourceKind kind, String key, String typed, String advice) {
         assertThatThrownBy(() -> stored(kind, key, typed))
                 .isInstanceOf(FormatException.class)
                 .hasMessageContainingAll(key, advice);

@@ -1,6 +1,6 @@
 package io.holdfast.common.config;
 
-import io.holdfast.standard.Durations;
+import io.holdfast.standard.DurationParser;
 import io.holdfast.standard.FormatException;
 import java.io.StringReader;
 import java.time.temporal.ChronoUnit;
@@ -269,7 +269,7 @@ public final class YamlSection {
                             try {
                                 long number =
                                         key.endsWith("Seconds")
-                                                ? Durations.parseIn(ChronoUnit.SECONDS, text)
+                                                ? DurationParser.parseIn(ChronoUnit.SECONDS, text)
                                                 : Long.parseLong(text);
                                 return number < min || number > max
                                         ? Optional.empty()

@@ -18,7 +18,7 @@ import java.util.UUID;
  * One kind of data that an agent can back up and restore. Thread-safe: several jobs use one method at once.
  *
  * <p>{@link #source} and {@link #target} run while the node waits for an answer. They check the order, throw {@code
- * Errors.refused} when it is wrong, and touch nothing. The {@link Transfer} does the work when it is the job's turn.
+ * RpcErrors.refused} when it is wrong, and touch nothing. The {@link Transfer} does the work when it is the job's turn.
  */
 public interface Method {
     /** The word that chooses this method, as the first parameter of an identifier. */

@@ -1,10 +1,10 @@
 package io.holdfast.agent.piece;
 
 import io.holdfast.chunk.ChunkId;
-import io.holdfast.chunk.EntryBytes;
+import io.holdfast.chunk.ChunkSealer;
+import io.holdfast.chunk.FolderEntryEncoding;
 import io.holdfast.chunk.ManifestEntry;
 import io.holdfast.chunk.Reference;
-import io.holdfast.chunk.Sealer;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.ByteBuffer;
@@ -38,14 +38,14 @@ final class ChunkSink implements AutoCloseable {
     private static final int NODE_BATCH_BYTES = 2 << 20;
 
     private final Shared job;
-    private final Sealer sealer;
+    private final ChunkSealer sealer;
     private final List<Waiting> batch = new ArrayList<>();
     private long batchBytes;
 
     /** Even while the batch is empty, odd while it holds something. */
     private final AtomicLong flushes = new AtomicLong();
 
-    ChunkSink(Shared job, Sealer sealer) {
+    ChunkSink(Shared job, ChunkSealer sealer) {
         this.job = job;
         this.sealer = sealer;
         job.sinks.add(this);
@@ -58,7 +58,7 @@ final class ChunkSink implements AutoCloseable {
         final ChunkIdSet dealtWith = new ChunkIdSet();
 
         /** Of chunks whose ids were claimed already: so a node that refers to one waits for it. */
-        final RecentChunks sealed = new RecentChunks();
+        final RecentChunkCache sealed = new RecentChunkCache();
 
         /** Sealed, and not given to the storage yet: at most a few batches. */
         final Set<ChunkId> unsent = ConcurrentHashMap.newKeySet();
@@ -154,7 +154,7 @@ final class ChunkSink implements AutoCloseable {
         if (same != null) {
             return new KnownChunk(same, fingerprint);
         }
-        Sealer.Sealed sealed = sealer.data(plain, offset, length);
+        ChunkSealer.Sealed sealed = sealer.data(plain, offset, length);
         byte[] frame = sealed.frame();
         if (!batch.isEmpty()
                 && (batchBytes + frame.length > BATCH_BYTES || batch.size() == BATCH_CHUNKS)) {
@@ -191,14 +191,14 @@ final class ChunkSink implements AutoCloseable {
 
     /** A folder's fingerprint, unless it is very large. No node has the same: none has -1 children. */
     Optional<ByteBuffer> fingerprint(List<ManifestEntry> entries) {
-        return EntryBytes.of(entries)
+        return FolderEntryEncoding.of(entries)
                 .map(all -> ByteBuffer.wrap(sealer.fingerprint(all, 0, all.length)));
     }
 
     /** Takes a manifest node, as {@code ManifestWriter.NodeSink}. */
     Reference node(byte[] plain, List<ChunkId> children) {
         job.monitor.checkCancelled();
-        Sealer.Sealed sealed = sealer.node(plain, children);
+        ChunkSealer.Sealed sealed = sealer.node(plain, children);
         ChunkId id = sealed.reference().id();
         if (job.dealtWith.add(id)) {
             job.unsent.add(id);

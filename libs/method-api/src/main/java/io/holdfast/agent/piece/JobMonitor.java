@@ -5,7 +5,7 @@ import io.holdfast.agent.proto.v1.Progress;
 import io.holdfast.agent.proto.v1.Told;
 import io.holdfast.chunk.ChunkId;
 import io.holdfast.chunk.ManifestEntry;
-import io.holdfast.common.PathText;
+import io.holdfast.common.PathEscaper;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.Arrays;
@@ -17,7 +17,7 @@ import java.util.concurrent.atomic.LongAdder;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What a running job tells the world, and how the world stops it. Thread-safe: the job's workers
+ * The progress, log and cancellation of a running job. Thread-safe: the job's workers
  * count, one other thread reads {@link #progress}.
  */
 public final class JobMonitor {
@@ -174,9 +174,9 @@ public final class JobMonitor {
         blocks.add(count);
     }
 
-    /** Ends a restore that has written more than {@link #allow} or {@link #allowRoom} lets it, or that leaves its process no {@link Headroom}. */
+    /** Ends a restore that has written more than {@link #allow} or {@link #allowRoom} lets it, or that leaves its process no {@link HeapGuard}. */
     public void checkBytes() throws IOException {
-        Headroom.HEAP.require(0);
+        HeapGuard.HEAP.require(0);
         long written = bytesRead.sum() + BLOCK_BYTES * blocks.sum();
         if (written > mostBytes) {
             throw tooMuch(mostBytes + " bytes");
@@ -282,12 +282,12 @@ public final class JobMonitor {
     /** Cut before it is spelled out, which can take 16 bytes of memory for each of its own. */
     private static String brief(byte[] path) {
         return path.length <= 8 * MAX_CHARS
-                ? brief(PathText.of(path))
-                : PathText.of(Arrays.copyOf(path, MAX_CHARS / 8))
+                ? brief(PathEscaper.of(path))
+                : PathEscaper.of(Arrays.copyOf(path, MAX_CHARS / 8))
                         + "... ("
                         + path.length
                         + " bytes) ..."
-                        + PathText.of(
+                        + PathEscaper.of(
                                 Arrays.copyOfRange(
                                         path, path.length - MAX_CHARS / 16, path.length));
     }

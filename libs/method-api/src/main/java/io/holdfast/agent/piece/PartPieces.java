@@ -1,12 +1,12 @@
 package io.holdfast.agent.piece;
 
 import io.holdfast.chunk.ChunkId;
+import io.holdfast.chunk.ChunkSealer;
 import io.holdfast.chunk.ClientKeys;
 import io.holdfast.chunk.ManifestEntry;
 import io.holdfast.chunk.ManifestWriter;
 import io.holdfast.chunk.PieceHeader;
 import io.holdfast.chunk.Reference;
-import io.holdfast.chunk.Sealer;
 import io.holdfast.standard.CatalogRecord;
 import io.holdfast.standard.Chunking;
 import java.io.IOException;
@@ -167,11 +167,11 @@ public final class PartPieces {
         if (last != null) {
             sent.add(last);
         }
-        try (Sealer sealer = new Sealer(keys)) {
+        try (ChunkSealer sealer = new ChunkSealer(keys)) {
             Reference root =
                     new ManifestWriter(
                                     (plain, children) -> {
-                                        Sealer.Sealed node = sealer.node(plain, children);
+                                        ChunkSealer.Sealed node = sealer.node(plain, children);
                                         storage.put(node.frame());
                                         return node.reference();
                                     })
@@ -228,7 +228,7 @@ public final class PartPieces {
         return () -> {
             ended.countDown();
             // A save under way is let end: an interrupted one would cost the session.
-            Threads.join(thread);
+            JobThreads.join(thread);
         };
     }
 

@@ -4,7 +4,7 @@ import io.holdfast.chunk.PieceHeader;
 import io.holdfast.chunk.Reference;
 import io.holdfast.chunk.WrongKey;
 
-/** What opens a data piece: the client's own keys, or a grant of that piece. */
+/** The key that opens a data piece: the client's own keys, or a grant of that piece. */
 @FunctionalInterface
 public interface PieceKey {
     /**

@@ -3,9 +3,9 @@ package io.holdfast.agent.piece;
 import io.holdfast.agent.proto.v1.ErrorDetail;
 import io.holdfast.chunk.ChunkId;
 import io.holdfast.chunk.Frame;
+import io.holdfast.chunk.FrameDecoder;
 import io.holdfast.chunk.ManifestEntry;
 import io.holdfast.chunk.ManifestReader;
-import io.holdfast.chunk.Opener;
 import io.holdfast.chunk.PieceHeader;
 import io.holdfast.chunk.Reference;
 import io.holdfast.chunk.StoreException;
@@ -27,21 +27,21 @@ import org.jspecify.annotations.Nullable;
  */
 public final class PieceReader implements AutoCloseable {
     private final FrameSource storage;
-    private final Opener opener = new Opener();
+    private final FrameDecoder decoder = new FrameDecoder();
     private final Reference root;
     private final Runnable checkCancelled;
     private final PieceHeader header;
     private final ManifestReader manifest;
-    private final NodesAhead ahead;
+    private final ManifestPrefetcher ahead;
 
     private PieceReader(
             FrameSource storage, PieceHeader header, Reference root, Runnable checkCancelled) {
         this.checkCancelled = checkCancelled;
         this.storage = storage;
         this.root = root;
-        this.ahead = new NodesAhead(storage, opener);
+        this.ahead = new ManifestPrefetcher(storage, decoder);
         this.header = header;
-        this.manifest = new ManifestReader(this::node, Headroom.HEAP::require);
+        this.manifest = new ManifestReader(this::node, HeapGuard.HEAP::require);
     }
 
     /**
@@ -165,7 +165,7 @@ public final class PieceReader implements AutoCloseable {
     public synchronized void fetchAhead(Stream<ManifestEntry> folders, boolean deep) {
         Iterator<ManifestEntry> each = folders.iterator();
         List<Reference> nodes = new ArrayList<>();
-        while (each.hasNext() && nodes.size() < NodesAhead.NODES) {
+        while (each.hasNext() && nodes.size() < ManifestPrefetcher.NODES) {
             each.next().subtree().ifPresent(nodes::add);
             if (nodes.size() == 1 && ahead.has(nodes.getFirst())) {
                 return;
@@ -176,12 +176,12 @@ public final class PieceReader implements AutoCloseable {
 
     /** The plain bytes of a chunk of a file. */
     public synchronized byte[] chunk(Reference id) throws IOException {
-        return opener.data(id, one(storage, id.id()));
+        return decoder.data(id, one(storage, id.id()));
     }
 
     /** The same, from one of the {@link #frames}. */
     public synchronized byte[] chunk(Reference id, byte[] frame) throws IOException {
-        return opener.data(id, frame);
+        return decoder.data(id, frame);
     }
 
     /** The frames of some chunks, fetched with one question, and not checked yet. */
@@ -195,11 +195,11 @@ public final class PieceReader implements AutoCloseable {
         return frames;
     }
 
-    private synchronized Opener.Opened node(Reference id) throws IOException {
+    private synchronized FrameDecoder.Opened node(Reference id) throws IOException {
         checkCancelled.run();
-        Headroom.HEAP.require(2L * Frame.MAX_PLAIN_BYTES);
-        Opener.Opened fetched = ahead.take(id);
-        return fetched != null ? fetched : opener.open(id, one(storage, id.id()));
+        HeapGuard.HEAP.require(2L * Frame.MAX_PLAIN_BYTES);
+        FrameDecoder.Opened fetched = ahead.take(id);
+        return fetched != null ? fetched : decoder.open(id, one(storage, id.id()));
     }
 
     private static byte[] one(FrameSource storage, ChunkId id) throws IOException {
@@ -231,6 +231,6 @@ public final class PieceReader implements AutoCloseable {
 
     @Override
     public void close() {
-        opener.close();
+        decoder.close();
     }
 }

@@ -1,13 +1,13 @@
 package io.holdfast.agent.piece;
 
 import io.holdfast.chunk.ChunkId;
+import io.holdfast.chunk.ChunkSealer;
 import io.holdfast.chunk.Chunker;
 import io.holdfast.chunk.ClientKeys;
 import io.holdfast.chunk.ManifestEntry;
 import io.holdfast.chunk.ManifestWriter;
 import io.holdfast.chunk.PieceHeader;
 import io.holdfast.chunk.Reference;
-import io.holdfast.chunk.Sealer;
 import io.holdfast.standard.CatalogRecord;
 import io.holdfast.standard.Chunking;
 import java.io.FilterInputStream;
@@ -201,7 +201,7 @@ public final class PieceWriter {
      * source cannot take it for a failure of what it reads. The source lets that pass up to {@link PieceWriter#write}.
      */
     public final class Lane {
-        private final ChunkSink sink = new ChunkSink(shared, new Sealer(keys));
+        private final ChunkSink sink = new ChunkSink(shared, new ChunkSealer(keys));
         private final ManifestWriter manifest = new ManifestWriter(sink::node);
         private @Nullable Chunker chunker;
 

@@ -4,9 +4,9 @@ import io.holdfast.agent.proto.v1.OpenSessionRequest.Purpose;
 import io.holdfast.agent.proto.v1.Ticket;
 import io.holdfast.chunk.ChunkId;
 import io.holdfast.storage.client.FrameSink;
-import io.holdfast.storage.client.Storage;
 import io.holdfast.storage.client.StorageClient;
 import io.holdfast.storage.client.StorageSession;
+import io.holdfast.storage.client.StorageTarget;
 import io.holdfast.transport.wire.RemoteException;
 import java.io.IOException;
 import java.util.BitSet;
@@ -20,11 +20,11 @@ import java.util.stream.Collectors;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** A storage or a pool behind a {@link Storage}: one session, and one stream of frames once needed. */
+/** A storage or a pool behind a {@link StorageTarget}: one session, and one stream of frames once needed. */
 public final class RemoteStorage implements JobStorage {
     private static final Logger log = LoggerFactory.getLogger(RemoteStorage.class);
 
-    private final Storage client;
+    private final StorageTarget client;
     private final StorageSession session;
     private final Object opening = new Object();
     private StorageClient.@org.jspecify.annotations.Nullable PutStream stream;
@@ -34,14 +34,14 @@ public final class RemoteStorage implements JobStorage {
     private long durableFrames;
     private long acknowledged;
 
-    private RemoteStorage(Storage client, StorageSession session) {
+    private RemoteStorage(StorageTarget client, StorageSession session) {
         this.client = client;
         this.session = session;
     }
 
     /** Opens a session. @throws RemoteException what the storage refused, or that it is away */
     public static RemoteStorage open(
-            Storage client, UUID job, String identifier, Purpose purpose, Ticket ticket)
+            StorageTarget client, UUID job, String identifier, Purpose purpose, Ticket ticket)
             throws RemoteException {
         return new RemoteStorage(client, client.openSession(job, identifier, purpose, ticket));
     }

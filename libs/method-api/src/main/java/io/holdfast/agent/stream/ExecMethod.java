@@ -4,7 +4,7 @@ import io.holdfast.agent.method.Parameters;
 import io.holdfast.agent.piece.JobFailed;
 import io.holdfast.standard.Identifier;
 import io.holdfast.standard.Identifier.Param.KeyValue;
-import io.holdfast.transport.wire.Errors;
+import io.holdfast.transport.wire.RpcErrors;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.List;
@@ -44,10 +44,10 @@ public record ExecMethod(String name, String version, Path home) implements Stre
     }
 
     @Override
-    public Dumping dump(Identifier input) {
+    public Dumper dump(Identifier input) {
         Matcher location = location(input);
         return dump -> {
-            Program program =
+            ExternalProgram program =
                     program(input, location, "backup").with("HOLDFAST_JOB", dump.job().toString());
             if (dump.add(STREAM, program) == 0) {
                 throw new JobFailed(location.group(1) + "/backup has written nothing");
@@ -56,7 +56,7 @@ public record ExecMethod(String name, String version, Path home) implements Stre
     }
 
     @Override
-    public Loading load(Identifier output) {
+    public Loader load(Identifier output) {
         Matcher location = location(output);
         return stored -> {
             String role = stored.foreign() ? "restore-foreign" : "restore";
@@ -64,7 +64,7 @@ public record ExecMethod(String name, String version, Path home) implements Stre
                 requireProgram(stored, location.group(1), role);
             }
             long bytes = stored.size(STREAM);
-            Program program =
+            ExternalProgram program =
                     program(output, location, role)
                             .with("HOLDFAST_JOB", stored.job().toString())
                             .with("HOLDFAST_BYTES", Long.toString(bytes))
@@ -81,9 +81,9 @@ public record ExecMethod(String name, String version, Path home) implements Stre
         };
     }
 
-    private void requireProgram(Stored stored, String folder, String role) throws IOException {
+    private void requireProgram(StoredDump stored, String folder, String role) throws IOException {
         try {
-            var _ = OwnFiles.program(home, folder, role);
+            var _ = AdminConfigFiles.program(home, folder, role);
         } catch (JobFailed e) {
             throw stored.forLackOfTrust(String.valueOf(e.getMessage()));
         }
@@ -93,18 +93,18 @@ public record ExecMethod(String name, String version, Path home) implements Stre
         Matcher location =
                 LOCATION.matcher((name.equals("exec") ? "" : name + "/") + identifier.location());
         if (!location.matches()) {
-            throw Errors.refused(
+            throw RpcErrors.refused(
                     "Refused " + identifier + ": its location is no plain name",
                     "Write exec://NAME, exec://NAME/WHAT or rman://WHAT, of letters, digits, '_', '.' and '-'");
         }
         return location;
     }
 
-    private Program program(Identifier identifier, Matcher location, String role)
+    private ExternalProgram program(Identifier identifier, Matcher location, String role)
             throws IOException {
-        Program program = OwnFiles.program(home, location.group(1), role);
+        ExternalProgram program = AdminConfigFiles.program(home, location.group(1), role);
         Path list = home.resolve("exec").resolve(location.group(1)).resolve("parameters");
-        List<String> allowed = OwnFiles.lines(list, list);
+        List<String> allowed = AdminConfigFiles.lines(list, list);
         Parameters ofNode = StreamMethod.restoring(List.of(), List.of());
         for (Identifier.Param param : identifier.params().subList(1, identifier.params().size())) {
             String word =

@@ -2,7 +2,7 @@ package io.holdfast.agent.stream;
 
 import io.grpc.StatusRuntimeException;
 import io.holdfast.agent.method.Method;
-import io.holdfast.agent.method.Methods;
+import io.holdfast.agent.method.MethodRegistry;
 import io.holdfast.agent.piece.JobFailed;
 import io.holdfast.agent.piece.JobMonitor;
 import io.holdfast.agent.piece.JobStorage;
@@ -18,8 +18,8 @@ import io.holdfast.standard.BackupRules;
 import io.holdfast.standard.ClientResource;
 import io.holdfast.standard.Identifier;
 import io.holdfast.standard.Source;
-import io.holdfast.transport.wire.Errors;
-import io.holdfast.transport.wire.Wire;
+import io.holdfast.transport.wire.RpcErrors;
+import io.holdfast.transport.wire.WireCodec;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.time.Duration;
@@ -51,9 +51,9 @@ public final class StreamBackup {
     private final Method.Backup backup;
 
     /** By named source. */
-    private final Map<String, StreamMethod.Dumping> dumpings;
+    private final Map<String, StreamMethod.Dumper> dumpings;
 
-    /** Of each of them, as {@link Dump#ownBytes} or {@link #FAILED}. */
+    /** Of each of them, as {@link DumpWriter#ownBytes} or {@link #FAILED}. */
     private final Map<String, Long> sizes = new HashMap<>();
 
     private final List<PieceReader> earlier = new ArrayList<>();
@@ -61,13 +61,13 @@ public final class StreamBackup {
     private long dumpedFiles;
     private int passes;
 
-    private StreamBackup(Method.Backup backup, Map<String, StreamMethod.Dumping> dumpings) {
+    private StreamBackup(Method.Backup backup, Map<String, StreamMethod.Dumper> dumpings) {
         this.backup = backup;
         this.dumpings = dumpings;
     }
 
     /** The backup of one named source. */
-    static Method.Transfer ofOne(Method.Backup backup, StreamMethod.Dumping dumping) {
+    static Method.Transfer ofOne(Method.Backup backup, StreamMethod.Dumper dumping) {
         String source = backup.piece().record().dataPiece();
         StreamBackup one = new StreamBackup(backup, Map.of(source, dumping));
         return (storage, monitor) -> {
@@ -82,8 +82,8 @@ public final class StreamBackup {
     }
 
     /** The backup of several sources, of which the order names some. One that no method can read fails alone. */
-    public static Method.Transfer ofSeveral(Method.Backup backup, Methods methods) {
-        Map<String, StreamMethod.Dumping> dumpings = new LinkedHashMap<>();
+    public static Method.Transfer ofSeveral(Method.Backup backup, MethodRegistry methods) {
+        Map<String, StreamMethod.Dumper> dumpings = new LinkedHashMap<>();
         for (NamedSource named : backup.order().getNamedList()) {
             dumpings.put(
                     Source.parse(named.getSource()).toString(),
@@ -95,7 +95,7 @@ public final class StreamBackup {
                         .toList()
                         .equals(List.copyOf(dumpings.keySet()))
                 || !backup.input().location().equals("/")) {
-            throw Errors.refused(
+            throw RpcErrors.refused(
                     "Refused input " + backup.input() + ": its order names other sources",
                     "Correct the order");
         }
@@ -103,18 +103,18 @@ public final class StreamBackup {
         return sources.size() == dumpings.size() ? several.alone() : several.withFiles(methods);
     }
 
-    private static StreamMethod.Dumping dumping(Identifier input, Methods methods) {
+    private static StreamMethod.Dumper dumping(Identifier input, MethodRegistry methods) {
         try {
             return methods.forSource(input) instanceof StreamMethod method
                     ? method.dump(input)
                     : failing(
                             "Its method makes a piece of its own. Let it be the only source of its client");
         } catch (StatusRuntimeException refusal) {
-            return failing(String.valueOf(Errors.of(refusal).getMessage()));
+            return failing(String.valueOf(RpcErrors.of(refusal).getMessage()));
         }
     }
 
-    private static StreamMethod.Dumping failing(String why) {
+    private static StreamMethod.Dumper failing(String why) {
         return _ -> {
             throw new JobFailed(why);
         };
@@ -135,7 +135,7 @@ public final class StreamBackup {
                     return new PieceWriter.Contents(
                             ManifestEntry.directory(
                                     new byte[0],
-                                    Dump.attributes(0755, micros()),
+                                    DumpWriter.attributes(0755, micros()),
                                     writer.newLane().top(List.of())),
                             0,
                             0);
@@ -143,7 +143,7 @@ public final class StreamBackup {
         return (storage, monitor) -> told(commit(withDumps(), backup, top, storage, monitor));
     }
 
-    private Method.Transfer withFiles(Methods methods) {
+    private Method.Transfer withFiles(MethodRegistry methods) {
         Identifier all = backup.input();
         Identifier input =
                 new Identifier(
@@ -204,8 +204,8 @@ public final class StreamBackup {
                                         : Outcome.State.COMPLETED)
                         .setMessage(warnings > 0 ? "The job's log has warnings" : "")
                         .setWarnings(warnings)
-                        .setPieceHeader(Wire.bytes(done.header()))
-                        .setRoot(Wire.bytes(done.root()))
+                        .setPieceHeader(WireCodec.bytes(done.header()))
+                        .setRoot(WireCodec.bytes(done.root()))
                         .setSourceBytes(done.bytes())
                         .setFilesTotal(done.files());
             }
@@ -252,7 +252,7 @@ public final class StreamBackup {
         }
         List<PieceWriter.Contents> folders = new ArrayList<>();
         for (Map.Entry<String, List<PieceWriter.Contents>> method : byMethod.entrySet()) {
-            folders.add(Dump.folder(lane, method.getKey(), micros(), method.getValue()));
+            folders.add(DumpWriter.folder(lane, method.getKey(), micros(), method.getValue()));
         }
         lane.flush();
         dumpedFiles = folders.stream().mapToLong(PieceWriter.Contents::files).sum();
@@ -267,9 +267,9 @@ public final class StreamBackup {
             JobStorage storage)
             throws IOException {
         int seconds = backup.order().getRunSeconds();
-        Dump dump =
-                new Dump(
-                        new Dump.Context(
+        DumpWriter dump =
+                new DumpWriter(
+                        new DumpWriter.Context(
                                 writer,
                                 lane,
                                 backup.piece().job(),
@@ -289,14 +289,14 @@ public final class StreamBackup {
         }
     }
 
-    private Optional<Stored> before(String source, JobStorage storage, JobMonitor monitor)
+    private Optional<StoredDump> before(String source, JobStorage storage, JobMonitor monitor)
             throws IOException {
         if (passes > 1) {
             monitor.warn("The storage lacks chunks, so " + source + " builds on no earlier backup");
             return Optional.empty();
         }
         List<ChunkId> pieces =
-                Wire.chunkIds(backup.order().getBefore(), ClientResource.MOST_SOURCES);
+                WireCodec.chunkIds(backup.order().getBefore(), ClientResource.MOST_SOURCES);
         var held = pieces.isEmpty() ? List.<ChunkId>of() : storage.knows(pieces);
         for (ChunkId id : pieces.stream().filter(held::contains).toList()) {
             try {
@@ -309,8 +309,8 @@ public final class StreamBackup {
                 }
                 String root = piece.header().record().dataPiece();
                 if (root.equals(source) || root.equals("/")) {
-                    Optional<Stored> found =
-                            Stored.at(
+                    Optional<StoredDump> found =
+                            StoredDump.at(
                                     piece,
                                     root.equals("/") ? Source.path(source) : "",
                                     monitor,

@@ -10,30 +10,30 @@ import java.util.List;
 /**
  * A method whose data is a few streams. Only such a method can be one of a client's several sources.
  *
- * <p>{@link #dump} and {@link #load} run while the node waits: they check the identifier, throw {@code Errors.refused} when it is
+ * <p>{@link #dump} and {@link #load} run while the node waits: they check the identifier, throw {@code RpcErrors.refused} when it is
  * wrong, and touch nothing.
  */
 public interface StreamMethod extends Method {
     /** Prepares to read what the input names. */
-    Dumping dump(Identifier input);
+    Dumper dump(Identifier input);
 
     /** Prepares to write what the output names. */
-    Loading load(Identifier output);
+    Loader load(Identifier output);
 
     /** The reading of one source. */
-    interface Dumping {
+    interface Dumper {
         /** Adds all streams. After an exception, none of them is kept. */
-        void into(Dump dump) throws IOException;
+        void into(DumpWriter dump) throws IOException;
     }
 
     /** The writing of one target. */
-    interface Loading {
+    interface Loader {
         /**
-         * Writes it; in a {@link Stored#dryRun} only checks. An exception fails the job.
+         * Writes it; in a {@link StoredDump#dryRun} only checks. An exception fails the job.
          *
          * @return what was done, or would be, for people
          */
-        String from(Stored stored) throws IOException;
+        String from(StoredDump stored) throws IOException;
     }
 
     /** A method's own parameters of an output, with those that a node adds to any. */
@@ -51,6 +51,6 @@ public interface StreamMethod extends Method {
 
     @Override
     default Transfer target(Restore restore) {
-        return Stored.transfer(restore, load(restore.output()));
+        return StoredDump.transfer(restore, load(restore.output()));
     }
 }

@@ -2,7 +2,7 @@ package io.holdfast.agent.database;
 
 import io.holdfast.agent.piece.JobFailed;
 import io.holdfast.agent.piece.JobMonitor;
-import io.holdfast.agent.stream.Dump;
+import io.holdfast.agent.stream.DumpWriter;
 import java.io.IOException;
 import java.util.List;
 import java.util.Optional;
@@ -23,7 +23,7 @@ final class BinlogCoverage {
     private BinlogCoverage() {}
 
     /** Why the log is of no use for the database; empty when it is. */
-    static Optional<String> problem(MariaDb server, String database, JobMonitor monitor)
+    static Optional<String> problem(MariaDbInstance server, String database, JobMonitor monitor)
             throws IOException {
         Optional<String> status = server.ifPermitted("SHOW MASTER STATUS");
         if (status.isEmpty()) {
@@ -51,19 +51,20 @@ final class BinlogCoverage {
                 == ("," + (doDb.isEmpty() ? ignoreDb : doDb) + ",").contains("," + database + ",");
     }
 
-    private static boolean logsReplication(MariaDb server, JobMonitor monitor) throws IOException {
+    private static boolean logsReplication(MariaDbInstance server, JobMonitor monitor)
+            throws IOException {
         return server.sql(monitor, "", "SELECT @@log_slave_updates").equals("1");
     }
 
     /** To be called before the dump begins, for {@link #requireNoGap} of the next backup. */
-    static void note(MariaDb server, Dump dump) throws IOException {
+    static void note(MariaDbInstance server, DumpWriter dump) throws IOException {
         if (!logsReplication(server, dump.monitor())) {
             dump.note(NOTE, server.sql(dump.monitor(), "", REPLICATED));
         }
     }
 
     /** Finds replication that ran only between two backups, as on a replica that is stopped for each. */
-    static void requireNoGap(MariaDb server, Dump dump) throws IOException {
+    static void requireNoGap(MariaDbInstance server, DumpWriter dump) throws IOException {
         Optional<String> then = dump.before().flatMap(before -> before.note(NOTE));
         if ((then.isPresent() || !logsReplication(server, dump.monitor()))
                 && !then.orElse(NEVER).equals(server.sql(dump.monitor(), "", REPLICATED))) {

@@ -1,18 +1,18 @@
 package io.holdfast.agent.database;
 
 import com.google.common.io.ByteStreams;
-import io.holdfast.agent.stream.Blocks;
+import io.holdfast.agent.stream.BlockInputStream;
 import java.io.IOException;
 import java.io.InputStream;
 import java.util.Optional;
 
 /** A binary log in which each event is kept, blanked or replaced. Holds one block at a time, however long an event is. */
-abstract class EditedBinlog extends Blocks {
+abstract class EditedBinlog extends BlockInputStream {
     private final InputStream in;
     private long unread = BinlogEvent.FIRST;
     private boolean blanks;
 
-    /** @param end of the last whole event, as a {@link BinlogWalk} over the same bytes has found it */
+    /** @param end of the last whole event, as a {@link BinlogEventReader} over the same bytes has found it */
     EditedBinlog(InputStream in, long end) {
         this.in = ByteStreams.limit(in, end);
     }

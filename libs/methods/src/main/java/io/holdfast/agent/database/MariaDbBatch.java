@@ -4,7 +4,7 @@ import static java.nio.charset.StandardCharsets.ISO_8859_1;
 
 import io.holdfast.agent.piece.JobFailed;
 import io.holdfast.agent.piece.JobMonitor;
-import io.holdfast.agent.stream.Program;
+import io.holdfast.agent.stream.ExternalProgram;
 import java.io.BufferedInputStream;
 import java.io.ByteArrayInputStream;
 import java.io.IOException;
@@ -22,8 +22,8 @@ import java.util.function.Function;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
-/** Runs a script in one client session and tells which statements failed. Scripts and rows are {@linkplain Lines#raw raw}. */
-record MariaDbBatch(MariaDb server, String database, JobMonitor monitor) {
+/** Runs a script in one client session and tells which statements failed. Scripts and rows are {@linkplain LineFilterStream#raw raw}. */
+record MariaDbBatch(MariaDbInstance server, String database, JobMonitor monitor) {
     /** An open transaction on the old tables holds up a restore for a minute at most. */
     static final String SESSION = "SET lock_wait_timeout = 60, foreign_key_checks = 0;\n";
 
@@ -112,7 +112,8 @@ record MariaDbBatch(MariaDb server, String database, JobMonitor monitor) {
     /** @param force whether the client goes on after an error */
     void run(InputStream script, boolean force, Handler handler, Consumer<String> rows)
             throws IOException {
-        Program client = server.client(database).and("--unbuffered", "--force=" + (force ? 1 : 0));
+        ExternalProgram client =
+                server.client(database).and("--unbuffered", "--force=" + (force ? 1 : 0));
         try (InputStream out =
                 new BufferedInputStream(client.mergingErrors().output(monitor, script))) {
             StringBuilder line = new StringBuilder();
@@ -136,7 +137,7 @@ record MariaDbBatch(MariaDb server, String database, JobMonitor monitor) {
                     new Failure(
                             Integer.parseInt(Objects.requireNonNullElse(error.group(1), "0")),
                             Long.parseLong(Objects.requireNonNullElse(error.group(2), "0")),
-                            Lines.text(error.group(3))));
+                            LineFilterStream.text(error.group(3))));
         } else if (line.contains("\t")) {
             rows.accept(line);
         }

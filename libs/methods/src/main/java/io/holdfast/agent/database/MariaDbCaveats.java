@@ -10,7 +10,7 @@ import java.util.List;
 import java.util.regex.Pattern;
 
 /** Tells people where a restored database differs from what they expect. */
-record MariaDbCaveats(MariaDb server, String database, JobMonitor monitor) {
+record MariaDbCaveats(MariaDbInstance server, String database, JobMonitor monitor) {
     private static final String EVENTS =
             "SELECT HEX(event_name) FROM information_schema.events WHERE event_schema = DATABASE() ORDER BY event_name";
 
@@ -43,7 +43,7 @@ record MariaDbCaveats(MariaDb server, String database, JobMonitor monitor) {
         if (server.ifPermitted(ACCOUNTS).isEmpty()) {
             monitor.say(
                     "definers",
-                    "not checked without SELECT on mysql.user: " + Names.some(definers));
+                    "not checked without SELECT on mysql.user: " + NameListFormat.some(definers));
             return "";
         }
         definers.removeAll(server.names(monitor, "", ACCOUNTS));
@@ -69,7 +69,8 @@ record MariaDbCaveats(MariaDb server, String database, JobMonitor monitor) {
                                                 .formatted(
                                                         hex(
                                                                 "SELECT * FROM "
-                                                                        + MariaDb.quoted(view))))
+                                                                        + MariaDbInstance.quoted(
+                                                                                view))))
                         .failures()
                         .keySet());
     }
@@ -81,7 +82,7 @@ record MariaDbCaveats(MariaDb server, String database, JobMonitor monitor) {
             return views.isEmpty()
                     ? ""
                     : ". These views work once their definers have privileges in this database: "
-                            + Names.some(views)
+                            + NameListFormat.some(views)
                             + (server.isMySql()
                                     ? ". If mysqldump then refuses one, create it anew"
                                     : "");
@@ -96,7 +97,7 @@ record MariaDbCaveats(MariaDb server, String database, JobMonitor monitor) {
         return events.isEmpty()
                 ? ""
                 : ". Its events are disabled: %s. Read each before you start it with ALTER EVENT ... ENABLE"
-                        .formatted(Names.some(events));
+                        .formatted(NameListFormat.some(events));
     }
 
     /** Warns of code that still names the database of which this one is a copy. Answers that for an outcome, or nothing. */
@@ -115,7 +116,7 @@ record MariaDbCaveats(MariaDb server, String database, JobMonitor monitor) {
 
     /** {@code ALTER EVENT} makes its user the definer, and the decoded log does not say who that was. */
     void warnOfEventsAlteredInLogs() throws IOException {
-        Names.warn(
+        NameListFormat.warn(
                 monitor,
                 "The logs altered these events, which has removed their definer: %s. They do not run until ALTER DEFINER = ... EVENT ... ENABLE",
                 server.names(
@@ -129,7 +130,7 @@ record MariaDbCaveats(MariaDb server, String database, JobMonitor monitor) {
     }
 
     private String warn(String sentence, List<String> names) {
-        Names.warn(monitor, sentence, names);
-        return names.isEmpty() ? "" : ". " + sentence.formatted(Names.some(names));
+        NameListFormat.warn(monitor, sentence, names);
+        return names.isEmpty() ? "" : ". " + sentence.formatted(NameListFormat.some(names));
     }
 }

@@ -14,7 +14,7 @@ import java.util.stream.Stream;
  *
  * @param settings assignments of the session variables that the object remembers
  * @param databaseCollation the database's collation when the object was created; empty for a view
- * @param create the {@linkplain Lines#raw raw} statement
+ * @param create the {@linkplain LineFilterStream#raw raw} statement
  */
 record MariaDbDefinition(
         MariaDbObject object, String settings, String databaseCollation, String create) {
@@ -54,7 +54,7 @@ record MariaDbDefinition(
                 .replaceAll(escape ->
                         Matcher.quoteReplacement(
                                 Character.toString(
-                                        MariaDbRows.unescaped(escape.group(1).charAt(0)))));
+                                        MariaDbRowDumper.unescaped(escape.group(1).charAt(0)))));
     }
 
     Kind kind() {

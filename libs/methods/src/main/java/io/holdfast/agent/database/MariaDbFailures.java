@@ -26,7 +26,10 @@ final class MariaDbFailures {
         if (!skips && !failures.isEmpty()) {
             throw new JobFailed(
                     "Nothing was restored into database %s: cannot create %s. Remove the cause, or add ?%s to the target to restore the rest"
-                            .formatted(target, Names.some(described()), Restoring.SKIP_FAILED));
+                            .formatted(
+                                    target,
+                                    NameListFormat.some(described()),
+                                    UndoableRestore.SKIP_FAILED));
         }
     }
 

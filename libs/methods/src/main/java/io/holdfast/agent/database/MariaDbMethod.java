@@ -3,12 +3,12 @@ package io.holdfast.agent.database;
 import io.holdfast.agent.method.Parameters;
 import io.holdfast.agent.piece.JobFailed;
 import io.holdfast.agent.piece.JobMonitor;
-import io.holdfast.agent.stream.Dump;
+import io.holdfast.agent.stream.DumpWriter;
 import io.holdfast.agent.stream.StreamMethod;
 import io.holdfast.standard.DatabaseNames;
 import io.holdfast.standard.Identifier;
 import io.holdfast.standard.Letters;
-import io.holdfast.transport.wire.Errors;
+import io.holdfast.transport.wire.RpcErrors;
 import java.io.BufferedInputStream;
 import java.io.IOException;
 import java.io.InputStream;
@@ -19,7 +19,7 @@ import java.util.Optional;
 
 /**
  * The methods {@code mariadb://DATABASE} and {@code mysql://DATABASE}: one database as statements, and of MariaDB its
- * {@link Binlogs}.
+ * {@link MariaDbBinlogs}.
  *
  * @param home the agent's folder
  */
@@ -35,22 +35,24 @@ record MariaDbMethod(String name, String version, Path home) implements StreamMe
 
     @Override
     public Parameters sourceParameters() {
-        return new Parameters(List.of(), Server.CHOOSING);
+        return new Parameters(List.of(), DatabaseConnection.CHOOSING);
     }
 
     @Override
     public Parameters targetParameters() {
         return StreamMethod.restoring(
-                        List.of(Neighbours.SHARED, Restoring.SKIP_FAILED), Server.CHOOSING)
-                .and(List.of(), List.of(Logs.UNTIL));
+                        List.of(SharedServerGuard.SHARED, UndoableRestore.SKIP_FAILED),
+                        DatabaseConnection.CHOOSING)
+                .and(List.of(), List.of(PitrLogs.UNTIL));
     }
 
     @Override
-    public Dumping dump(Identifier input) {
+    public Dumper dump(Identifier input) {
         String database = database(input);
         return dump -> {
-            MariaDb server = server(input);
-            MariaDbBackupUser user = MariaDbBackupUser.of(server, database, dump.monitor());
+            MariaDbInstance server = server(input);
+            MariaDbVisibilityCheck user =
+                    MariaDbVisibilityCheck.of(server, database, dump.monitor());
             try {
                 user.check(server, dump);
                 dump(server, database, dump);
@@ -60,7 +62,7 @@ record MariaDbMethod(String name, String version, Path home) implements StreamMe
         };
     }
 
-    private static JobFailed withNextStep(JobFailed failure, MariaDbBackupUser user) {
+    private static JobFailed withNextStep(JobFailed failure, MariaDbVisibilityCheck user) {
         String said = String.valueOf(failure.getMessage());
         if (said.contains("references invalid table") || said.contains("as a definer")) {
             return new JobFailed(
@@ -80,43 +82,45 @@ record MariaDbMethod(String name, String version, Path home) implements StreamMe
     }
 
     @Override
-    public Loading load(Identifier output) {
+    public Loader load(Identifier output) {
         String database = database(output);
-        if (MariaDb.OF_THE_SERVER.contains(Letters.lower(database))) {
-            throw Errors.refused(
+        if (MariaDbInstance.OF_THE_SERVER.contains(Letters.lower(database))) {
+            throw RpcErrors.refused(
                     "Refused output " + output + ": that database is the server's own",
                     "Restore it under another name, and copy what you need");
         }
-        Optional<Instant> until = Logs.until(output);
+        Optional<Instant> until = PitrLogs.until(output);
         return stored -> {
-            stored.requireTrusted(Restoring.RUNS_AS_CODE);
-            MariaDb server = server(output);
-            Neighbours.requireNone(stored, output, server::databases);
-            try (Restoring restoring = new Restoring(stored)) {
-                return new MariaDbRestore(server, output, stored, restoring).run(until);
+            stored.requireTrusted(UndoableRestore.RUNS_AS_CODE);
+            MariaDbInstance server = server(output);
+            SharedServerGuard.requireNone(stored, output, server::databases);
+            try (UndoableRestore restore = new UndoableRestore(stored)) {
+                return new MariaDbRestore(server, output, stored, restore).run(until);
             }
         };
     }
 
-    private MariaDb server(Identifier identifier) throws IOException {
-        return new MariaDb(Server.of(home, name, identifier), name.equals("mysql"), "", "");
+    private MariaDbInstance server(Identifier identifier) throws IOException {
+        return new MariaDbInstance(
+                DatabaseConnection.of(home, name, identifier), name.equals("mysql"), "", "");
     }
 
     private String database(Identifier identifier) {
         Optional<String> correction = DatabaseNames.correction(name, identifier.location());
         if (correction.isPresent()) {
-            throw Errors.refused(
+            throw RpcErrors.refused(
                     "Refused " + identifier + ": its location is no name of a database",
                     correction.get());
         }
         return identifier.location();
     }
 
-    private static void dump(MariaDb server, String database, Dump dump) throws IOException {
+    private static void dump(MariaDbInstance server, String database, DumpWriter dump)
+            throws IOException {
         JobMonitor monitor = dump.monitor();
         dump.note("name", database);
         dump.note("collation", server.collation(monitor, database));
-        Optional<Binlogs> logs = Binlogs.of(server, database, monitor);
+        Optional<MariaDbBinlogs> logs = MariaDbBinlogs.of(server, database, monitor);
         if (logs.isPresent()) {
             BinlogCoverage.note(server, dump);
         }
@@ -134,7 +138,7 @@ record MariaDbMethod(String name, String version, Path home) implements StreamMe
         if (logs.isEmpty()) {
             return;
         }
-        Logs.add(
+        PitrLogs.add(
                 dump,
                 position,
                 () -> server.sql(monitor, "", "SELECT UNIX_TIMESTAMP()"),
@@ -142,7 +146,8 @@ record MariaDbMethod(String name, String version, Path home) implements StreamMe
     }
 
     /** Stores and closes them. @return where they stand in the logs */
-    private static String add(InputStream statements, Optional<Binlogs> logs, Dump dump)
+    private static String add(
+            InputStream statements, Optional<MariaDbBinlogs> logs, DumpWriter dump)
             throws IOException {
         try (InputStream in = new BufferedInputStream(statements)) {
             in.mark(HEAD_BYTES);
@@ -154,14 +159,18 @@ record MariaDbMethod(String name, String version, Path home) implements StreamMe
     }
 
     private static InputStream statements(
-            MariaDb server, String database, boolean locks, boolean hasLogs, JobMonitor monitor)
+            MariaDbInstance server,
+            String database,
+            boolean locks,
+            boolean hasLogs,
+            JobMonitor monitor)
             throws IOException {
         // Without --single-transaction, --master-data locks all databases for the whole dump.
         boolean wouldLockServer = locks && hasLogs;
         if (wouldLockServer || MariaDbTable.mayBeInexact(server, database, monitor)) {
             List<MariaDbTable> tables = MariaDbTable.of(server, database, monitor);
             if (wouldLockServer || tables.stream().anyMatch(MariaDbTable::isInexact)) {
-                return MariaDbRows.open(server, database, tables, locks, monitor);
+                return MariaDbRowDumper.open(server, database, tables, locks, monitor);
             }
         }
         return server.dumper()

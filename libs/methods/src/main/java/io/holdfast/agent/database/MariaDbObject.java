@@ -33,12 +33,13 @@ record MariaDbObject(Kind kind, String name) {
         }
     }
 
-    /** A {@linkplain Lines#raw raw} statement, from a template with one {@code %s} for the kind and one for the name. */
+    /** A {@linkplain LineFilterStream#raw raw} statement, from a template with one {@code %s} for the kind and one for the name. */
     String statement(String template) {
         return "SET sql_mode = '%s'; %s;"
                 .formatted(
                         kind.isPackage() ? "ORACLE" : "",
-                        Lines.raw(template.formatted(kind.keyword(), MariaDb.quoted(name))));
+                        LineFilterStream.raw(
+                                template.formatted(kind.keyword(), MariaDbInstance.quoted(name))));
     }
 
     String drop() {

@@ -2,9 +2,9 @@ package io.holdfast.agent.database;
 
 import io.holdfast.agent.piece.JobFailed;
 import io.holdfast.agent.piece.JobMonitor;
-import io.holdfast.agent.stream.Blocks;
-import io.holdfast.agent.stream.Dump;
-import io.holdfast.agent.stream.Stored;
+import io.holdfast.agent.stream.BlockInputStream;
+import io.holdfast.agent.stream.DumpWriter;
+import io.holdfast.agent.stream.StoredDump;
 import java.io.IOException;
 import java.io.InputStream;
 import java.util.Optional;
@@ -26,8 +26,8 @@ final class MariaDbPacketLimit {
     private MariaDbPacketLimit() {}
 
     /** Passes a dump through, and notes its longest line at its end. */
-    static InputStream measured(InputStream in, Dump dump) {
-        return new Blocks() {
+    static InputStream measured(InputStream in, DumpWriter dump) {
+        return new BlockInputStream() {
             private long length;
             private long longest;
 
@@ -46,7 +46,7 @@ final class MariaDbPacketLimit {
         };
     }
 
-    private static void note(long longest, Dump dump) {
+    private static void note(long longest, DumpWriter dump) {
         dump.note(NOTE, Long.toString(longest));
         if (longest + MARGIN > HIGHEST) {
             dump.monitor()
@@ -62,7 +62,11 @@ final class MariaDbPacketLimit {
      * @param playsLogs whether binary logs follow, whose longest statement is unknown
      */
     static void prepare(
-            MariaDb server, Stored dump, long size, boolean playsLogs, Restoring restoring)
+            MariaDbInstance server,
+            StoredDump dump,
+            long size,
+            boolean playsLogs,
+            UndoableRestore restore)
             throws IOException {
         Optional<Long> longest =
                 dump.note(NOTE).filter(text -> text.matches("\\d{1,18}")).map(Long::valueOf);
@@ -82,7 +86,7 @@ final class MariaDbPacketLimit {
                                 .formatted(longest.get(), limit, RAISE));
             }
         } else if (!dump.dryRun()) {
-            restoring.atEnd(
+            restore.atEnd(
                     "A max_allowed_packet of 1 GiB",
                     lasting -> server.sql(lasting, "", SET + limit));
             monitor.say(

@@ -1,13 +1,13 @@
 package io.holdfast.agent.database;
 
-import static io.holdfast.agent.database.MariaDb.quoted;
+import static io.holdfast.agent.database.MariaDbInstance.quoted;
 
 import io.holdfast.agent.database.MariaDbBatch.Failure;
-import io.holdfast.agent.database.MariaDbEvents.Change;
+import io.holdfast.agent.database.MariaDbEventDisabler.Change;
 import io.holdfast.agent.database.MariaDbObject.Kind;
 import io.holdfast.agent.piece.JobFailed;
 import io.holdfast.agent.piece.JobMonitor;
-import io.holdfast.agent.stream.Stored;
+import io.holdfast.agent.stream.StoredDump;
 import io.holdfast.standard.DatabaseNames;
 import io.holdfast.standard.Identifier;
 import java.io.IOException;
@@ -25,52 +25,54 @@ final class MariaDbRestore {
     /** Packet too large, and the lost connections that it often shows as. */
     private static final Set<Integer> PACKET_ERRORS = Set.of(1153, 2006, 2013);
 
-    private final MariaDb server;
+    private final MariaDbInstance server;
     private final Identifier output;
-    private final Stored stored;
-    private final Restoring restoring;
+    private final StoredDump dump;
+    private final UndoableRestore restore;
     private final JobMonitor monitor;
     private final String target;
     private final String staging;
     private final MariaDbFailures failures;
 
-    MariaDbRestore(MariaDb server, Identifier output, Stored stored, Restoring restoring) {
+    MariaDbRestore(
+            MariaDbInstance server, Identifier output, StoredDump dump, UndoableRestore restore) {
         this.server = server;
         this.output = output;
-        this.stored = stored;
-        this.restoring = restoring;
-        this.monitor = stored.monitor();
+        this.dump = dump;
+        this.restore = restore;
+        this.monitor = dump.monitor();
         this.target = output.location();
-        this.staging = restoring.name("new");
-        this.failures = new MariaDbFailures(target, output.has(Restoring.SKIP_FAILED));
+        this.staging = restore.name("new");
+        this.failures = new MariaDbFailures(target, output.has(UndoableRestore.SKIP_FAILED));
     }
 
     /** Returns the outcome's message. */
     String run(Optional<Instant> until) throws IOException {
         String what = "Database " + target;
         boolean exists = server.databases(monitor).contains(target);
-        Restoring.requireFree(stored, exists, what);
+        UndoableRestore.requireFree(dump, exists, what);
         if (exists) {
             MariaDbSwap.requireReplaceable(server, target, monitor);
         }
-        Stored base = Logs.base(stored, until);
-        String collation = Restoring.word(base, "collation");
+        StoredDump base = PitrLogs.base(dump, until);
+        String collation = UndoableRestore.word(base, "collation");
         String original =
                 base.note("name")
                         .filter(DatabaseNames::isMariaDb)
                         .orElseThrow(() -> new JobFailed("This backup is no dump of this method"));
         MariaDbPacketLimit.prepare(
-                server, base, base.size(MariaDbMethod.DUMP), until.isPresent(), restoring);
-        List<String> hidden = MariaDbBackupUser.hiddenFrom(base);
-        Names.warn(monitor, "This backup may lack what its user could not see: %s", hidden);
+                server, base, base.size(MariaDbMethod.DUMP), until.isPresent(), restore);
+        List<String> hidden = MariaDbVisibilityCheck.hiddenFrom(base);
+        NameListFormat.warn(
+                monitor, "This backup may lack what its user could not see: %s", hidden);
         String told =
-                Restoring.told(stored, exists, what)
+                UndoableRestore.told(dump, exists, what)
                         + until.map(moment -> " as it was before " + moment).orElse("");
-        if (stored.dryRun()) {
+        if (dump.dryRun()) {
             return told;
         }
         create(staging, collation);
-        Neighbours.requireNone(stored, output, server::databases, staging);
+        SharedServerGuard.requireNone(dump, output, server::databases, staging);
         List<MariaDbDefinition> views = load(base, original);
         if (until.isPresent()) {
             views = play(base, original, until.get(), views);
@@ -86,24 +88,24 @@ final class MariaDbRestore {
         } else if (!hidden.isEmpty()) {
             code.addAll(liveObjectsToKeep(hidden, code));
         }
-        new MariaDbSwap(server, restoring, target, staging, monitor).replace(code, failures);
+        new MariaDbSwap(server, restore, target, staging, monitor).replace(code, failures);
         return told
                 + leftOut()
                 + more
-                + new MariaDbCaveats(server, target, restoring.lasting()).viewsThatNeedGrants();
+                + new MariaDbCaveats(server, target, restore.lasting()).viewsThatNeedGrants();
     }
 
     private void create(String database, String collation) throws IOException {
         server.sql(
-                restoring.lasting(),
+                restore.lasting(),
                 "",
                 "CREATE DATABASE " + quoted(database) + " COLLATE '" + collation + "'");
-        restoring.unlessDone(
+        restore.unlessDone(
                 "Database " + database,
                 lasting -> {
                     try {
                         // DROP DATABASE would leave the grants that creating a routine has made.
-                        MariaDbCode code = new MariaDbCode(server, database, lasting);
+                        MariaDbStoredCode code = new MariaDbStoredCode(server, database, lasting);
                         code.drop(code.list());
                     } finally {
                         server.sql(lasting, "", "DROP DATABASE " + quoted(database));
@@ -112,19 +114,20 @@ final class MariaDbRestore {
     }
 
     /** Loads the dump into the staging database, and returns its views. */
-    private List<MariaDbDefinition> load(Stored base, String original) throws IOException {
-        MariaDbOutline outline = new MariaDbOutline();
+    private List<MariaDbDefinition> load(StoredDump base, String original) throws IOException {
+        MariaDbDumpTracker outline = new MariaDbDumpTracker();
         InputStream script =
-                MariaDbScript.of(
-                        MariaDbEvents.inDump(base.open(MariaDbMethod.DUMP), Change.PARK), original);
+                MariaDbDumpRewriter.of(
+                        MariaDbEventDisabler.inDump(base.open(MariaDbMethod.DUMP), Change.PARK),
+                        original);
         new MariaDbBatch(server, staging, monitor)
                 .run(
-                        new Lines(script, outline),
+                        new LineFilterStream(script, outline),
                         failures.skips(),
                         failure -> failed(outline.at(failure.line()), failure),
                         _ -> {});
 
-        MariaDbCode code = new MariaDbCode(server, staging, monitor);
+        MariaDbStoredCode code = new MariaDbStoredCode(server, staging, monitor);
         Set<String> tables = new HashSet<>(server.tables(monitor, staging));
         List<MariaDbObject> incomplete =
                 failures.objects().stream().filter(object -> object.kind() == Kind.TABLE).toList();
@@ -132,15 +135,15 @@ final class MariaDbRestore {
         if (!incomplete.isEmpty() && server.tables(monitor, staging).isEmpty()) {
             throw new JobFailed(
                     "Nothing was restored, because no table can be created: "
-                            + Names.some(failures.described()));
+                            + NameListFormat.some(failures.described()));
         }
         incomplete.forEach(table -> tables.add(table.name()));
         outline.views().forEach(view -> tables.add(view.object().name()));
         List<MariaDbDefinition> views =
                 outline.views().stream()
                         .map(view ->
-                                view.edited(
-                                        sql -> MariaDbViews.moved(sql, original, staging, tables)))
+                                view.edited(sql ->
+                                        MariaDbViewRewriter.moved(sql, original, staging, tables)))
                         .toList();
         code.create(views, failures);
         return views;
@@ -163,17 +166,17 @@ final class MariaDbRestore {
 
     /** Plays the binary logs, and returns the views as they are afterwards. */
     private List<MariaDbDefinition> play(
-            Stored base, String original, Instant until, List<MariaDbDefinition> dumped)
+            StoredDump base, String original, Instant until, List<MariaDbDefinition> dumped)
             throws IOException {
-        try (Restoring playing = new Restoring(stored)) {
-            MariaDb guest = server.as(playing.name("guest"));
+        try (UndoableRestore playing = new UndoableRestore(dump)) {
+            MariaDbInstance guest = server.as(playing.name("guest"));
             playing.atEnd(
                     "User " + guest.account(),
                     lasting -> server.sql(lasting, "", "DROP USER IF EXISTS " + guest.account()));
             server.admit(guest, staging, playing.lasting());
             // A logged view on another view is created only if that one's definer can read here.
             for (String reader : server.readers(monitor, original)) {
-                String privilege = "SELECT, EXECUTE ON " + MariaDb.inGrant(staging) + ".*";
+                String privilege = "SELECT, EXECUTE ON " + MariaDbInstance.inGrant(staging) + ".*";
                 server.sql(playing.lasting(), "", "GRANT " + privilege + " TO " + reader);
                 playing.atEnd(
                         "A grant to " + reader,
@@ -181,14 +184,14 @@ final class MariaDbRestore {
                                 server.sql(lasting, "", "REVOKE " + privilege + " FROM " + reader));
             }
             List<MariaDbDefinition> before = stagedViews();
-            Binlogs.play(server, guest, base, original, staging, until);
+            MariaDbBinlogs.play(server, guest, base, original, staging, until);
             new MariaDbCaveats(server, staging, monitor).warnOfEventsAlteredInLogs();
             return viewsAfterLogs(dumped, before);
         }
     }
 
     private List<MariaDbDefinition> stagedViews() throws IOException {
-        MariaDbCode staged = new MariaDbCode(server, staging, monitor);
+        MariaDbStoredCode staged = new MariaDbStoredCode(server, staging, monitor);
         return staged.read(staged.list().stream().filter(one -> one.kind() == Kind.VIEW).toList())
                 .definitions();
     }
@@ -218,7 +221,7 @@ final class MariaDbRestore {
     /** The staging database's code as the target needs it. {@code known} definitions are not read back from the server. */
     private List<MariaDbDefinition> code(List<MariaDbDefinition> known, Change events)
             throws IOException {
-        MariaDbCode staged = new MariaDbCode(server, staging, monitor);
+        MariaDbStoredCode staged = new MariaDbStoredCode(server, staging, monitor);
         List<MariaDbObject> unknown = new ArrayList<>(staged.list());
         List<MariaDbDefinition> code = new ArrayList<>();
         for (MariaDbDefinition one : known) {
@@ -226,14 +229,15 @@ final class MariaDbRestore {
                 code.add(one);
             }
         }
-        MariaDbCode.Read read = staged.read(unknown);
+        MariaDbStoredCode.Read read = staged.read(unknown);
         failures.add(read.failures());
         code.addAll(read.definitions());
         code.replaceAll(one ->
                 one.edited(sql ->
                         one.kind() == Kind.EVENT
-                                ? MariaDbEvents.changed(sql, events)
-                                : sql.replace(quoted(staging), Lines.raw(quoted(target)))));
+                                ? MariaDbEventDisabler.changed(sql, events)
+                                : sql.replace(
+                                        quoted(staging), LineFilterStream.raw(quoted(target)))));
         return code;
     }
 
@@ -242,25 +246,25 @@ final class MariaDbRestore {
             List<String> hidden, List<MariaDbDefinition> restored) throws IOException {
         List<String> tables = new ArrayList<>(server.tables(monitor, target));
         tables.removeAll(server.tables(monitor, staging));
-        if (hidden.contains(MariaDbBackupUser.TABLES) && !tables.isEmpty()) {
+        if (hidden.contains(MariaDbVisibilityCheck.TABLES) && !tables.isEmpty()) {
             throw new JobFailed(
                     "Database %s stays as it is: the backup's user could not see all tables, and replacing it would remove %s. Restore under another name, or drop these first"
-                            .formatted(target, Names.some(tables)));
+                            .formatted(target, NameListFormat.some(tables)));
         }
-        MariaDbCode live = new MariaDbCode(server, target, monitor);
+        MariaDbStoredCode live = new MariaDbStoredCode(server, target, monitor);
         List<MariaDbObject> kept = new ArrayList<>(live.list());
         restored.forEach(one -> kept.remove(one.object()));
         kept.removeIf(object ->
                 !switch (object.kind()) {
-                    case TABLE, VIEW -> hidden.contains(MariaDbBackupUser.TABLES);
-                    case TRIGGER -> hidden.contains(MariaDbBackupUser.TRIGGERS);
+                    case TABLE, VIEW -> hidden.contains(MariaDbVisibilityCheck.TABLES);
+                    case TRIGGER -> hidden.contains(MariaDbVisibilityCheck.TRIGGERS);
                     case FUNCTION, PROCEDURE, PACKAGE, PACKAGE_BODY ->
-                            hidden.contains(MariaDbBackupUser.ROUTINES);
+                            hidden.contains(MariaDbVisibilityCheck.ROUTINES);
                     case EVENT -> false;
                 });
-        MariaDbCode.Read read = live.read(kept);
+        MariaDbStoredCode.Read read = live.read(kept);
         failures.add(read.failures());
-        Names.warn(
+        NameListFormat.warn(
                 monitor,
                 "Not in the backup, and so taken over from the replaced database: %s",
                 read.definitions().stream().map(one -> one.object().toString()).toList());
@@ -271,6 +275,6 @@ final class MariaDbRestore {
         failures.described()
                 .forEach(one -> monitor.warn("Left out, because it cannot be created: " + one));
         List<String> names = failures.objects().stream().map(MariaDbObject::toString).toList();
-        return names.isEmpty() ? "" : ", without " + Names.some(names);
+        return names.isEmpty() ? "" : ", without " + NameListFormat.some(names);
     }
 }

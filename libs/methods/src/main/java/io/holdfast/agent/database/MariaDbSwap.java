@@ -1,6 +1,6 @@
 package io.holdfast.agent.database;
 
-import static io.holdfast.agent.database.MariaDb.quoted;
+import static io.holdfast.agent.database.MariaDbInstance.quoted;
 
 import com.google.common.collect.Maps;
 import io.holdfast.agent.database.MariaDbObject.Kind;
@@ -18,7 +18,7 @@ import java.util.stream.Stream;
 
 /**
  * Puts the staging database in the place of the target; MariaDB cannot rename a database. Tables change places in one statement.
- * {@linkplain MariaDbCode Code} cannot move between databases, so the new code is created after that. Old views are renamed out of
+ * {@linkplain MariaDbStoredCode Code} cannot move between databases, so the new code is created after that. Old views are renamed out of
  * the way, because a broken one could not be created again; other old code is dropped, and created again when a step fails.
  */
 final class MariaDbSwap {
@@ -31,8 +31,8 @@ final class MariaDbSwap {
             AND referenced_table_name IN (SELECT table_name FROM information_schema.tables WHERE table_schema = DATABASE())\
             """;
 
-    private final MariaDb server;
-    private final Restoring restoring;
+    private final MariaDbInstance server;
+    private final UndoableRestore restore;
     private final JobMonitor lasting;
     private final JobMonitor monitor;
     private final String target;
@@ -51,37 +51,37 @@ final class MariaDbSwap {
     }
 
     MariaDbSwap(
-            MariaDb server,
-            Restoring restoring,
+            MariaDbInstance server,
+            UndoableRestore restore,
             String target,
             String staging,
             JobMonitor monitor) {
         this.server = server;
-        this.restoring = restoring;
-        this.lasting = restoring.lasting();
+        this.restore = restore;
+        this.lasting = restore.lasting();
         this.monitor = monitor;
         this.target = target;
         this.staging = staging;
-        this.old = restoring.name("old");
+        this.old = restore.name("old");
     }
 
     /** Refuses a database to whose tables another one has foreign keys, for these would follow the old tables. */
-    static void requireReplaceable(MariaDb server, String target, JobMonitor monitor)
+    static void requireReplaceable(MariaDbInstance server, String target, JobMonitor monitor)
             throws IOException {
         List<String> keys = server.names(monitor, target, KEYS_OF_OTHERS);
         if (!keys.isEmpty()) {
             throw new JobFailed(
                     ("Database %s stays as it is: replacing it would break foreign keys of other databases: %s."
                                     + " Restore under another name; or drop these keys, restore, and add them again")
-                            .formatted(target, Names.some(keys)));
+                            .formatted(target, NameListFormat.some(keys)));
         }
     }
 
     /** Gives the target the staged tables and this code, ends the restore, and drops what is left of both databases. */
     void replace(List<MariaDbDefinition> code, MariaDbFailures failures) throws IOException {
-        MariaDbCode live = new MariaDbCode(server, target, lasting);
+        MariaDbStoredCode live = new MariaDbStoredCode(server, target, lasting);
         List<MariaDbObject> dropped = new ArrayList<>(live.list());
-        MariaDbCode.Read oldCode = live.read(dropped);
+        MariaDbStoredCode.Read oldCode = live.read(dropped);
         List<MariaDbObject> oldViews =
                 dropped.stream().filter(one -> one.kind() == Kind.VIEW).toList();
         dropped.removeAll(oldViews);
@@ -106,32 +106,32 @@ final class MariaDbSwap {
         }
         List<Move> in = moves(staging, target);
         List<List<String>> defaults = defaultsOfSequences(staging);
-        MariaDbCode staged = new MariaDbCode(server, staging, monitor);
+        MariaDbStoredCode staged = new MariaDbStoredCode(server, staging, monitor);
         staged.drop(staged.list());
         requireReplaceable(server, target, monitor); // again: the load may have taken hours
         monitor.checkCancelled();
 
         server.sql(lasting, "", "CREATE DATABASE " + old);
-        restoring.unlessDone(
+        restore.unlessDone(
                 "Database " + old + ", with the tables that " + target + " had,",
                 _ -> dropOldIfEmpty());
-        restoring.unlessDone(
+        restore.unlessDone(
                 "Database " + target + ", without some of its triggers, routines or events,",
                 _ -> putBack(live, oldCode));
         live.drop(dropped);
         exchange(out, in, damaged);
         pointAtOwnSequences(defaults);
         adoptCollation();
-        restoring.unlessDone(
+        restore.unlessDone(
                 "A part of the restore in " + target,
                 _ -> live.drop(added.stream().map(MariaDbDefinition::object).toList()));
         live.create(added, failures);
 
-        restoring.done();
-        restoring.atEnd("Each replaced view, now " + old + "_N,", _ -> live.drop(viewsAside));
-        restoring.atEnd(
+        restore.done();
+        restore.atEnd("Each replaced view, now " + old + "_N,", _ -> live.drop(viewsAside));
+        restore.atEnd(
                 "Database " + staging, _ -> server.sql(lasting, "", "DROP DATABASE " + staging));
-        restoring.atEnd(
+        restore.atEnd(
                 "The replaced database, now " + old + ",",
                 _ -> server.sql(lasting, "", "DROP DATABASE " + old));
     }
@@ -155,7 +155,7 @@ final class MariaDbSwap {
     private Set<Move> failing(List<Move> moves, Function<Move, String> statement)
             throws IOException {
         return new MariaDbBatch(server, target, lasting)
-                .each(moves, move -> Lines.raw(statement.apply(move)) + ";")
+                .each(moves, move -> LineFilterStream.raw(statement.apply(move)) + ";")
                 .failures()
                 .keySet();
     }
@@ -174,7 +174,7 @@ final class MariaDbSwap {
                                 + " is too damaged to be set aside, and is dropped at once");
                 // Where the .frm file is damaged, the first DROP TABLE removes only that, and the
                 // second one the data.
-                new MariaDbCode(server, target, lasting)
+                new MariaDbStoredCode(server, target, lasting)
                         .drop(
                                 Stream.of(Kind.VIEW, Kind.TABLE, Kind.TABLE)
                                         .map(kind -> new MariaDbObject(kind, one.name()))
@@ -192,7 +192,7 @@ final class MariaDbSwap {
     }
 
     private void moveBackUnlessDone(List<Move> moves) {
-        restoring.unlessDone(
+        restore.unlessDone(
                 "A part of the restore in " + target,
                 _ -> rename(moves.reversed().stream().map(Move::back)));
     }
@@ -208,13 +208,14 @@ final class MariaDbSwap {
     private void adoptCollation() throws IOException {
         String was = server.collation(lasting, target);
         change("ALTER DATABASE COLLATE '" + server.collation(lasting, staging) + "'");
-        restoring.unlessDone(
+        restore.unlessDone(
                 "The backup's collation in " + target,
                 _ -> change("ALTER DATABASE COLLATE '" + was + "'"));
     }
 
     /** Creates what is missing of the old code. */
-    private void putBack(MariaDbCode live, MariaDbCode.Read oldCode) throws IOException {
+    private void putBack(MariaDbStoredCode live, MariaDbStoredCode.Read oldCode)
+            throws IOException {
         Set<MariaDbObject> present = Set.copyOf(live.list());
         MariaDbFailures lost = new MariaDbFailures(target, true);
         lost.add(Maps.filterKeys(oldCode.failures(), object -> !present.contains(object)));
@@ -224,7 +225,7 @@ final class MariaDbSwap {
                         .toList(),
                 lost);
         if (!lost.objects().isEmpty()) {
-            throw new JobFailed("cannot create " + Names.some(lost.described()));
+            throw new JobFailed("cannot create " + NameListFormat.some(lost.described()));
         }
     }
 

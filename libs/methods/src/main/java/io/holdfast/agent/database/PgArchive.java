@@ -2,10 +2,10 @@ package io.holdfast.agent.database;
 
 import io.holdfast.agent.piece.JobFailed;
 import io.holdfast.agent.piece.JobMonitor;
-import io.holdfast.agent.stream.Dump;
-import io.holdfast.agent.stream.Program;
-import io.holdfast.agent.stream.Said;
-import io.holdfast.agent.stream.Stored;
+import io.holdfast.agent.stream.DumpWriter;
+import io.holdfast.agent.stream.ExternalProgram;
+import io.holdfast.agent.stream.ProgramOutput;
+import io.holdfast.agent.stream.StoredDump;
 import java.io.IOException;
 import java.io.InputStream;
 import java.util.ArrayList;
@@ -41,22 +41,25 @@ final class PgArchive {
             Pattern.compile(
                     "no connection to the server|server closed the connection|FATAL:|PANIC:|No space left on device|out of memory");
 
-    private final Postgres postgres;
-    private final Stored stored;
-    private final Program pgRestore;
+    private final PgInstance postgres;
+    private final StoredDump stored;
+    private final ExternalProgram pgRestore;
     private final List<String> subscriptions;
 
     private PgArchive(
-            Postgres postgres, Stored stored, Program pgRestore, List<String> subscriptions) {
+            PgInstance postgres,
+            StoredDump stored,
+            ExternalProgram pgRestore,
+            List<String> subscriptions) {
         this.postgres = postgres;
         this.stored = stored;
         this.pgRestore = pgRestore;
         this.subscriptions = subscriptions;
     }
 
-    static void add(Postgres postgres, String database, Dump dump) throws IOException {
+    static void add(PgInstance postgres, String database, DumpWriter dump) throws IOException {
         JobMonitor monitor = dump.monitor();
-        Program pgDump = postgres.programs("pg_dump").getFirst();
+        ExternalProgram pgDump = postgres.programs("pg_dump").getFirst();
         PgVersion version = PgVersion.of(pgDump, monitor);
         dump.add(
                 STREAM,
@@ -69,7 +72,7 @@ final class PgArchive {
                             .formatted(version, postgres.version(), postgres.server().file()));
         }
         if (!postgres.isSuperuser(monitor)) {
-            Names.warn(
+            NameListFormat.warn(
                     monitor,
                     "This backup lacks subscription %s: only a superuser can dump subscriptions",
                     new PgDatabase(postgres, database).subscriptions(monitor));
@@ -77,16 +80,16 @@ final class PgArchive {
     }
 
     /** Chooses the {@code pg_restore} that is closest to the server's version, and can read this archive. */
-    static PgArchive open(Postgres postgres, Stored stored) throws IOException {
+    static PgArchive open(PgInstance postgres, StoredDump stored) throws IOException {
         List<JobFailed> failures = new ArrayList<>();
-        for (Program candidate : postgres.programs("pg_restore")) {
+        for (ExternalProgram candidate : postgres.programs("pg_restore")) {
             List<String> subscriptions = new ArrayList<>();
             try (InputStream contents =
                     candidate
                             .and("--list")
                             .mayStopReading()
                             .output(stored.monitor(), stored.peek(STREAM))) {
-                new Said(_ -> {})
+                new ProgramOutput(_ -> {})
                         .read(
                                 contents,
                                 line -> {
@@ -109,7 +112,7 @@ final class PgArchive {
 
     /** Warns of what {@code pg_restore} leaves switched off. */
     void report() {
-        Names.warn(
+        NameListFormat.warn(
                 stored.monitor(),
                 "Subscription %s comes back disabled. To resume it, check its slot at the publisher, then: ALTER SUBSCRIPTION ... ENABLE, and ALTER SUBSCRIPTION ... REFRESH PUBLICATION",
                 subscriptions);
@@ -150,11 +153,11 @@ final class PgArchive {
                         throw fatal.getFirst();
                     }
                 });
-        Program program =
+        ExternalProgram program =
                 postgres.connecting(pgRestore, database)
                         .and("--verbose", "--dbname=" + database)
                         .mergingErrors();
-        Said said = new Said(_ -> {});
+        ProgramOutput said = new ProgramOutput(_ -> {});
         try (InputStream output = program.output(monitor, stored.open(STREAM))) {
             said.read(output, messages);
         } catch (JobFailed e) {
@@ -179,6 +182,6 @@ final class PgArchive {
     static JobFailed notCreated(String object, String error) {
         return new JobFailed(
                 "%s cannot be restored: %s. The target is unchanged. Remove the cause, or restore without it: add '%s' to the target, as in --target 'postgres://NAME?%3$s'"
-                        .formatted(object, error, Restoring.SKIP_FAILED));
+                        .formatted(object, error, UndoableRestore.SKIP_FAILED));
     }
 }

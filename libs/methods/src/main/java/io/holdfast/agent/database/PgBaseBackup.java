@@ -2,9 +2,9 @@ package io.holdfast.agent.database;
 
 import io.holdfast.agent.piece.JobFailed;
 import io.holdfast.agent.piece.JobMonitor;
-import io.holdfast.agent.stream.Dump;
-import io.holdfast.agent.stream.Program;
-import io.holdfast.agent.stream.Running;
+import io.holdfast.agent.stream.DumpWriter;
+import io.holdfast.agent.stream.ExternalProgram;
+import io.holdfast.agent.stream.RunningProgram;
 import java.io.IOException;
 import java.io.InputStream;
 import java.nio.file.Files;
@@ -36,9 +36,9 @@ final class PgBaseBackup {
 
     private PgBaseBackup() {}
 
-    static void add(Server server, Dump dump) throws IOException {
+    static void add(DatabaseConnection server, DumpWriter dump) throws IOException {
         JobMonitor monitor = dump.monitor();
-        Postgres postgres = Postgres.connect(server, monitor, Postgres.MAINTENANCE);
+        PgInstance postgres = PgInstance.connect(server, monitor, PgInstance.MAINTENANCE);
         Optional<Path> archive = walArchive(postgres, monitor);
         String position =
                 archive.isEmpty()
@@ -57,7 +57,7 @@ final class PgBaseBackup {
         dump.note(PgArchive.SERVER_VERSION, postgres.version().toString());
         PgConfig.add(postgres, dump);
         if (archive.isPresent()) {
-            Logs.add(
+            PitrLogs.add(
                     dump,
                     position,
                     () ->
@@ -76,7 +76,7 @@ final class PgBaseBackup {
     }
 
     /** The folder of archived WAL; where this backup cannot keep any, the job's log says why. */
-    private static Optional<Path> walArchive(Postgres postgres, JobMonitor monitor)
+    private static Optional<Path> walArchive(PgInstance postgres, JobMonitor monitor)
             throws IOException {
         Path settings = postgres.server().file();
         Optional<Path> archive = postgres.server().get("logs").map(Path::of);
@@ -96,7 +96,7 @@ final class PgBaseBackup {
         return Optional.empty();
     }
 
-    private static List<String> tablespaceStreams(Postgres postgres, JobMonitor monitor)
+    private static List<String> tablespaceStreams(PgInstance postgres, JobMonitor monitor)
             throws IOException {
         return postgres.sql(
                         monitor,
@@ -105,11 +105,11 @@ final class PgBaseBackup {
                 .toList();
     }
 
-    private static void copy(Postgres postgres, List<String> tablespaces, Dump dump)
+    private static void copy(PgInstance postgres, List<String> tablespaces, DumpWriter dump)
             throws IOException {
         JobMonitor monitor = dump.monitor();
-        Program tool = postgres.programs("pg_basebackup").getFirst();
-        Program backup =
+        ExternalProgram tool = postgres.programs("pg_basebackup").getFirst();
+        ExternalProgram backup =
                 postgres.connecting(tool, postgres.maintenance())
                         .and("--format=tar", "-Xfetch", "--checkpoint=fast")
                         .and(
@@ -117,7 +117,7 @@ final class PgBaseBackup {
                                         ? List.of("--no-manifest", "--no-sync")
                                         : List.of());
         // The WAL that makes the copy consistent is fetched at its end: a slot keeps it until then.
-        try (Running slot = postgres.psql(postgres.maintenance()).start(monitor)) {
+        try (RunningProgram slot = postgres.psql(postgres.maintenance()).start(monitor)) {
             if (postgres.version().atLeast(10)) {
                 slot.tell(
                         "SELECT 1 FROM pg_create_physical_replication_slot('holdfast_"
@@ -136,20 +136,20 @@ final class PgBaseBackup {
 
     /** {@code pg_basebackup} writes several archives only as files. */
     private static void copyThroughDisk(
-            Postgres postgres, Program backup, List<String> tablespaces, Dump dump)
+            PgInstance postgres, ExternalProgram backup, List<String> tablespaces, DumpWriter dump)
             throws IOException {
         JobMonitor monitor = dump.monitor();
         try (ScratchFolder folder =
                         new ScratchFolder(
                                 postgres.server(), postgres.programs("sh").getLast(), monitor);
-                Running copying = backup.and("--pgdata=" + folder.path()).start(monitor)) {
+                RunningProgram copying = backup.and("--pgdata=" + folder.path()).start(monitor)) {
             monitor.say("tablespaces", "the server is copied to " + folder.path() + " first");
             while (copying.isAlive()) {
                 folder.requireSpace();
-                Logs.pause(POLL, monitor);
+                PitrLogs.pause(POLL, monitor);
             }
             copying.finish();
-            Program cat = postgres.programs("cat").getLast().in(folder.path());
+            ExternalProgram cat = postgres.programs("cat").getLast().in(folder.path());
             dump.add(BASE_WITH_TABLESPACES, cat.and(BASE));
             for (String tablespace : tablespaces) {
                 dump.add(tablespace, cat.and(tablespace));
@@ -157,7 +157,7 @@ final class PgBaseBackup {
         }
     }
 
-    private static void addWal(Postgres postgres, Path archive, String position, Dump logs)
+    private static void addWal(PgInstance postgres, Path archive, String position, DumpWriter logs)
             throws IOException {
         JobMonitor monitor = logs.monitor();
         String[] now =
@@ -176,7 +176,7 @@ final class PgBaseBackup {
                 throw new JobFailed(
                         "the server does not archive its WAL to " + archive + ", uncompressed");
             }
-            Logs.pause(POLL, monitor);
+            PitrLogs.pause(POLL, monitor);
         }
         long perId = (1L << 32) / segmentBytes;
         for (long n = number(position.split(",", -1)[1], perId); n <= number(last, perId); n++) {

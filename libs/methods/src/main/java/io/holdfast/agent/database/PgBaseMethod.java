@@ -3,11 +3,11 @@ package io.holdfast.agent.database;
 import io.holdfast.agent.method.Parameters;
 import io.holdfast.agent.piece.JobFailed;
 import io.holdfast.agent.piece.JobMonitor;
-import io.holdfast.agent.stream.Program;
-import io.holdfast.agent.stream.Stored;
+import io.holdfast.agent.stream.ExternalProgram;
+import io.holdfast.agent.stream.StoredDump;
 import io.holdfast.agent.stream.StreamMethod;
 import io.holdfast.standard.Identifier;
-import io.holdfast.transport.wire.Errors;
+import io.holdfast.transport.wire.RpcErrors;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -46,32 +46,35 @@ record PgBaseMethod(String version, Path home) implements StreamMethod {
 
     @Override
     public Parameters targetParameters() {
-        return StreamMethod.restoring(List.of(), List.of("server", Logs.UNTIL, TABLESPACES));
+        return StreamMethod.restoring(List.of(), List.of("server", PitrLogs.UNTIL, TABLESPACES));
     }
 
     @Override
-    public Dumping dump(Identifier input) {
-        return dump -> PgBaseBackup.add(Server.named(home, Postgres.KIND, input.location()), dump);
+    public Dumper dump(Identifier input) {
+        return dump ->
+                PgBaseBackup.add(
+                        DatabaseConnection.named(home, PgInstance.KIND, input.location()), dump);
     }
 
     @Override
-    public Loading load(Identifier output) {
-        var _ = Logs.until(output);
+    public Loader load(Identifier output) {
+        var _ = PitrLogs.until(output);
         if (!output.location().matches("/[^\\p{Cntrl}]+")) {
-            throw Errors.refused(
+            throw RpcErrors.refused(
                     "Refused output " + output + ": a whole server is restored into a new folder",
                     "Name one, as in: --target pgbase:///var/lib/postgresql/restored");
         }
         return stored -> {
             stored.requireTrusted("A data folder holds commands that its server runs");
-            return load(Server.of(home, Postgres.KIND, output), output, stored);
+            return load(DatabaseConnection.of(home, PgInstance.KIND, output), output, stored);
         };
     }
 
-    static String load(Server server, Identifier output, Stored stored) throws IOException {
+    static String load(DatabaseConnection server, Identifier output, StoredDump stored)
+            throws IOException {
         JobMonitor monitor = stored.monitor();
-        Optional<Instant> until = Logs.until(output);
-        Stored base = Logs.base(stored, until);
+        Optional<Instant> until = PitrLogs.until(output);
+        StoredDump base = PitrLogs.base(stored, until);
         Path folder = Path.of(output.location());
         Path spaces = folder.resolve(output.param(TABLESPACES).orElse(TABLESPACES));
         boolean hasSpaces = base.names().contains(PgBaseBackup.BASE_WITH_TABLESPACES);
@@ -82,23 +85,23 @@ record PgBaseMethod(String version, Path home) implements StreamMethod {
             var _ = PgRecovery.serverProgram(server, noted.get(), monitor);
         }
         String told =
-                Restoring.told(stored, false, "The server in " + folder)
+                UndoableRestore.told(stored, false, "The server in " + folder)
                         + until.map(moment -> " as it was before " + moment).orElse("")
                         + (hasSpaces ? ", with its tablespaces in " + spaces : "");
         if (stored.dryRun()) {
             return told;
         }
-        try (Restoring restoring = new Restoring(stored)) {
-            create(server, folder, restoring);
+        try (UndoableRestore restore = new UndoableRestore(stored)) {
+            create(server, folder, restore);
             base.feed(
                     hasSpaces ? PgBaseBackup.BASE_WITH_TABLESPACES : PgBaseBackup.BASE,
                     extractor(server, folder));
             if (hasSpaces) {
-                create(server, spaces, restoring);
+                create(server, spaces, restore);
                 extractTablespaces(server, base, folder, spaces);
             }
             if (until.isPresent()) {
-                Stored logs = Logs.after(base);
+                StoredDump logs = PitrLogs.after(base);
                 for (String name : logs.names()) {
                     logs.feed(name, writer(server, folder.resolve("pg_wal").resolve(name)));
                 }
@@ -107,7 +110,7 @@ record PgBaseMethod(String version, Path home) implements StreamMethod {
             PgVersion version =
                     PgVersion.parse(
                             run(server, monitor, "cat", folder.resolve("PG_VERSION").toString()));
-            new PgRecovery(server, folder, version, monitor).run(until, restoring);
+            new PgRecovery(server, folder, version, monitor).run(until, restore);
             run(
                     server,
                     monitor,
@@ -115,12 +118,12 @@ record PgBaseMethod(String version, Path home) implements StreamMethod {
                     "--file-system",
                     folder.toString(),
                     (hasSpaces ? spaces : folder).toString());
-            restoring.done();
+            restore.done();
             return told
                     + ", and stopped"
                     + configured
                     + ". As its owner, start it with: "
-                    + PgPrograms.best(server, "pg_ctl", version).file()
+                    + PgProgramLocator.best(server, "pg_ctl", version).file()
                     + " start -D "
                     + folder;
         }
@@ -136,22 +139,24 @@ record PgBaseMethod(String version, Path home) implements StreamMethod {
         }
     }
 
-    private static void create(Server server, Path folder, Restoring restoring) throws IOException {
+    private static void create(DatabaseConnection server, Path folder, UndoableRestore restore)
+            throws IOException {
         String depth = Files.exists(folder) ? "1" : "0";
-        run(server, restoring.lasting(), "install", "--directory", "--mode=700", folder.toString());
-        restoring.unlessDone(
+        run(server, restore.lasting(), "install", "--directory", "--mode=700", folder.toString());
+        restore.unlessDone(
                 "Folder " + folder,
                 lasting ->
                         run(server, lasting, "find", folder + "/", "-mindepth", depth, "-delete"));
     }
 
-    private static Program extractor(Server server, Path folder) {
+    private static ExternalProgram extractor(DatabaseConnection server, Path folder) {
         return tool(server, "tar")
                 .and("--extract", "--ignore-zeros", "--file=-", "--directory=" + folder);
     }
 
     /** Links the tablespaces itself: with its {@code tablespace_map}, the server would use the original's folders. */
-    private static void extractTablespaces(Server server, Stored base, Path folder, Path spaces)
+    private static void extractTablespaces(
+            DatabaseConnection server, StoredDump base, Path folder, Path spaces)
             throws IOException {
         JobMonitor monitor = base.monitor();
         run(server, monitor, "rm", "--force", folder.resolve("tablespace_map").toString());
@@ -178,7 +183,8 @@ record PgBaseMethod(String version, Path home) implements StreamMethod {
      *
      * @return what the outcome says of it
      */
-    private static String configure(Server server, Path folder, Stored base) throws IOException {
+    private static String configure(DatabaseConnection server, Path folder, StoredDump base)
+            throws IOException {
         JobMonitor monitor = base.monitor();
         String told = "";
         if (addMissing(
@@ -210,22 +216,24 @@ record PgBaseMethod(String version, Path home) implements StreamMethod {
                         .formatted(String.join(", ", names), aside);
     }
 
-    private static Program tool(Server server, String name) {
-        return server.program(name, Postgres.KIND);
+    private static ExternalProgram tool(DatabaseConnection server, String name) {
+        return server.program(name, PgInstance.KIND);
     }
 
     /** All that touches the folder runs as the server's user, who may have put links on the way. */
-    static String run(Server server, JobMonitor monitor, String name, String... arguments)
+    static String run(
+            DatabaseConnection server, JobMonitor monitor, String name, String... arguments)
             throws IOException {
         return tool(server, name).and(arguments).text(monitor, "");
     }
 
-    static Program writer(Server server, Path file) {
+    static ExternalProgram writer(DatabaseConnection server, Path file) {
         return tool(server, "dd").and("of=" + file, "bs=1M", "status=none");
     }
 
     /** Answers whether the file was missing. */
-    private static boolean addMissing(Server server, Path file, String content, JobMonitor monitor)
+    private static boolean addMissing(
+            DatabaseConnection server, Path file, String content, JobMonitor monitor)
             throws IOException {
         boolean missing = !Files.exists(file);
         if (missing) {

@@ -4,8 +4,8 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 
 import io.holdfast.agent.piece.JobFailed;
 import io.holdfast.agent.piece.JobMonitor;
-import io.holdfast.agent.stream.Dump;
-import io.holdfast.agent.stream.Stored;
+import io.holdfast.agent.stream.DumpWriter;
+import io.holdfast.agent.stream.StoredDump;
 import java.io.IOException;
 import java.util.HashSet;
 import java.util.HexFormat;
@@ -33,7 +33,7 @@ final class PgConfig {
     private PgConfig() {}
 
     /** Adds the files. Without them it is still a good dump, so their failure is a warning. */
-    static void add(Postgres postgres, Dump dump) throws IOException {
+    static void add(PgInstance postgres, DumpWriter dump) throws IOException {
         JobMonitor monitor = dump.monitor();
         if (!postgres.isSuperuser(monitor)) {
             monitor.say(
@@ -66,7 +66,7 @@ final class PgConfig {
     }
 
     /** The names of the files that a backup has. */
-    static List<String> names(Stored stored) {
+    static List<String> names(StoredDump stored) {
         return stored.names().stream()
                 .filter(name -> name.matches(PREFIX + "[\\w.-]+"))
                 .map(name -> name.substring(PREFIX.length()))

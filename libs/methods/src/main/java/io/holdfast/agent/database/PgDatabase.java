@@ -7,7 +7,7 @@ import java.util.ArrayList;
 import java.util.List;
 
 /** Creates, replaces and drops a database from outside, so that none of this depends on its health. */
-record PgDatabase(Postgres postgres, String name) {
+record PgDatabase(PgInstance postgres, String name) {
     /** Autovacuum's sessions may be beyond this user's rights; the server ends those itself. */
     private static final String END_SESSIONS =
             """
@@ -66,7 +66,8 @@ record PgDatabase(Postgres postgres, String name) {
             """;
 
     private String filled(String template) {
-        return template.replace("$endSessions", END_SESSIONS).replace("$name", Postgres.text(name));
+        return template.replace("$endSessions", END_SESSIONS)
+                .replace("$name", PgInstance.text(name));
     }
 
     private List<String> rows(JobMonitor monitor, String query) throws IOException {
@@ -116,7 +117,7 @@ record PgDatabase(Postgres postgres, String name) {
             postgres.sql(
                     monitor,
                     "CREATE DATABASE %1$s TEMPLATE template0 %2$s; REVOKE ALL ON DATABASE %1$s FROM PUBLIC"
-                            .formatted(Postgres.quoted(name), options));
+                            .formatted(PgInstance.quoted(name), options));
         } catch (JobFailed e) {
             throw new JobFailed(
                     "Nothing was restored: the server cannot create a database like the original. If it lacks the locale, install that and restart the server. "
@@ -128,9 +129,9 @@ record PgDatabase(Postgres postgres, String name) {
         postgres.sql(
                 monitor,
                 "ALTER DATABASE "
-                        + Postgres.quoted(name)
+                        + PgInstance.quoted(name)
                         + " RENAME TO "
-                        + Postgres.quoted(target.name()));
+                        + PgInstance.quoted(target.name()));
     }
 
     /** Ends its sessions, renames it to {@code old}, and gives its name to {@code fresh}. Both of those names are plain words. */
@@ -149,7 +150,7 @@ record PgDatabase(Postgres postgres, String name) {
     }
 
     void drop(JobMonitor monitor) throws IOException {
-        postgres.sql(monitor, filled(DROP) + Postgres.quoted(name));
+        postgres.sql(monitor, filled(DROP) + PgInstance.quoted(name));
     }
 
     /** Drops a half-restored database. Its subscriptions prevent that, and name the original's slots, which must stay. */

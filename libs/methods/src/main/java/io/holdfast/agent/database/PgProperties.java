@@ -4,8 +4,8 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 
 import io.holdfast.agent.piece.JobFailed;
 import io.holdfast.agent.piece.JobMonitor;
-import io.holdfast.agent.stream.Dump;
-import io.holdfast.agent.stream.Stored;
+import io.holdfast.agent.stream.DumpWriter;
+import io.holdfast.agent.stream.StoredDump;
 import io.holdfast.standard.Json;
 import io.holdfast.standard.JsonView;
 import java.io.IOException;
@@ -86,15 +86,15 @@ final class PgProperties {
             WHERE datname = $name ORDER BY step\
             """;
 
-    private final Stored stored;
+    private final StoredDump stored;
     private final JsonView definition;
 
-    PgProperties(Stored stored) throws IOException {
+    PgProperties(StoredDump stored) throws IOException {
         this.stored = stored;
         if (stored.names().contains(DEFINITION)) {
             definition = Json.parse(new String(stored.bytes(DEFINITION, MOST_BYTES), UTF_8)).view();
         } else {
-            var _ = Restoring.word(stored, "encoding");
+            var _ = UndoableRestore.word(stored, "encoding");
             Json.Builder notes = Json.object();
             NOTES.forEach(key -> notes.put(key, stored.note(key)));
             definition = notes.build().view();
@@ -105,13 +105,13 @@ final class PgProperties {
     static String query(String template, String database) {
         return template.replace("$kept", KEPT_SETTING)
                 .replace("$value", SETTING_VALUE)
-                .replace("$name", Postgres.text(database));
+                .replace("$name", PgInstance.text(database));
     }
 
-    static void add(Postgres postgres, String database, Dump dump) throws IOException {
+    static void add(PgInstance postgres, String database, DumpWriter dump) throws IOException {
         JobMonitor monitor = dump.monitor();
         JsonView definition =
-                new Postgres(postgres.server(), postgres.version(), database)
+                new PgInstance(postgres.server(), postgres.version(), database)
                         .json(monitor, DEFINITION_QUERY);
         dump.add(DEFINITION, definition.value().print().getBytes(UTF_8));
         NOTES.forEach(
@@ -120,7 +120,7 @@ final class PgProperties {
                 postgres.sql(monitor, query(ROLES_LEFT_OUT, database)).lines().toList()) {
             monitor.warn(
                     "The settings of role %s are left out: they have more than 64 KiB. To remove them: ALTER ROLE %s IN DATABASE %s RESET ALL"
-                            .formatted(role, role, Postgres.quoted(database)));
+                            .formatted(role, role, PgInstance.quoted(database)));
         }
         // Streamed: the database's owner chooses how long its settings are.
         try (InputStream script = postgres.answer(monitor, query(PROPERTY_STATEMENTS, database))) {
@@ -138,16 +138,16 @@ final class PgProperties {
     }
 
     /** The options of {@code CREATE DATABASE} on this server. Warns of tablespaces that it lacks. */
-    String createOptions(Postgres postgres, String target) throws IOException {
+    String createOptions(PgInstance postgres, String target) throws IOException {
         return "ENCODING %s LC_COLLATE %s LC_CTYPE %s"
                         .formatted(
-                                Postgres.literal(definition.string("encoding")),
-                                Postgres.literal(definition.string("collate")),
-                                Postgres.literal(definition.string("ctype")))
+                                PgInstance.literal(definition.string("encoding")),
+                                PgInstance.literal(definition.string("collate")),
+                                PgInstance.literal(definition.string("ctype")))
                 + provider(postgres.version())
-                + get("owner").map(owner -> " OWNER " + Postgres.quoted(owner)).orElse("")
+                + get("owner").map(owner -> " OWNER " + PgInstance.quoted(owner)).orElse("")
                 + tablespace(postgres, target)
-                        .map(name -> " TABLESPACE " + Postgres.quoted(name))
+                        .map(name -> " TABLESPACE " + PgInstance.quoted(name))
                         .orElse("");
     }
 
@@ -165,18 +165,20 @@ final class PgProperties {
         return get("builtin")
                         .map(locale ->
                                 " LOCALE_PROVIDER builtin BUILTIN_LOCALE "
-                                        + Postgres.literal(locale))
+                                        + PgInstance.literal(locale))
                         .or(() ->
                                 get("icu")
                                         .map(locale ->
                                                 " LOCALE_PROVIDER icu ICU_LOCALE "
-                                                        + Postgres.literal(locale)))
+                                                        + PgInstance.literal(locale)))
                         .orElse(server.atLeast(15) ? " LOCALE_PROVIDER libc" : "")
-                + get("icuRules").map(rules -> " ICU_RULES " + Postgres.literal(rules)).orElse("");
+                + get("icuRules")
+                        .map(rules -> " ICU_RULES " + PgInstance.literal(rules))
+                        .orElse("");
     }
 
     /** The backup's tablespace; where that is unknown or missing, that of the database which is replaced. */
-    private Optional<String> tablespace(Postgres postgres, String target) throws IOException {
+    private Optional<String> tablespace(PgInstance postgres, String target) throws IOException {
         JobMonitor monitor = stored.monitor();
         List<String> existing =
                 postgres.sql(monitor, "SELECT spcname FROM pg_tablespace").lines().toList();
@@ -190,7 +192,7 @@ final class PgProperties {
                 postgres.sql(
                         monitor,
                         "SELECT spcname FROM pg_tablespace t, pg_database WHERE t.oid = dattablespace AND datname = "
-                                + Postgres.text(target));
+                                + PgInstance.text(target));
         // Naming the default one takes a right that few users have.
         return get("tablespace")
                 .filter(existing::contains)
@@ -205,7 +207,7 @@ final class PgProperties {
     }
 
     /** Gives a loaded database its owner, rights and settings. */
-    void apply(Postgres postgres, String database, boolean skipFailed) throws IOException {
+    void apply(PgInstance postgres, String database, boolean skipFailed) throws IOException {
         try {
             postgres.attempt(
                             stored.monitor(),

@@ -2,8 +2,8 @@ package io.holdfast.agent.database;
 
 import io.holdfast.agent.piece.JobFailed;
 import io.holdfast.agent.piece.JobMonitor;
-import io.holdfast.agent.stream.Program;
-import io.holdfast.agent.stream.Running;
+import io.holdfast.agent.stream.ExternalProgram;
+import io.holdfast.agent.stream.RunningProgram;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -29,12 +29,12 @@ final class PgRecovery {
                     "logging_collector=off",
                     "max_prepared_transactions=1000");
 
-    private final Server server;
+    private final DatabaseConnection server;
     private final Path folder;
     private final PgVersion version;
     private final JobMonitor monitor;
 
-    PgRecovery(Server server, Path folder, PgVersion version, JobMonitor monitor) {
+    PgRecovery(DatabaseConnection server, Path folder, PgVersion version, JobMonitor monitor) {
         this.server = server;
         this.folder = folder;
         this.version = version;
@@ -42,9 +42,9 @@ final class PgRecovery {
     }
 
     /** The server program. Only the major version that wrote a data folder can open it. */
-    static Program serverProgram(Server server, PgVersion version, JobMonitor monitor)
-            throws IOException {
-        Program postgres = PgPrograms.best(server, "postgres", version);
+    static ExternalProgram serverProgram(
+            DatabaseConnection server, PgVersion version, JobMonitor monitor) throws IOException {
+        ExternalProgram postgres = PgProgramLocator.best(server, "postgres", version);
         String found;
         try {
             PgVersion installed = PgVersion.of(postgres, monitor);
@@ -61,9 +61,9 @@ final class PgRecovery {
     }
 
     /** Recovers up to a moment, or else to the end of the base backup. */
-    void run(Optional<Instant> until, Restoring restoring) throws IOException {
+    void run(Optional<Instant> until, UndoableRestore restore) throws IOException {
         String sockets = PgBaseMethod.run(server, monitor, "mktemp", "--directory");
-        restoring.atEnd(
+        restore.atEnd(
                 "Folder " + sockets,
                 lasting -> PgBaseMethod.run(server, lasting, "rm", "--recursive", sockets));
         List<String> settings = new ArrayList<>(PRIVATE);
@@ -97,7 +97,7 @@ final class PgRecovery {
         PgBaseMethod.writer(server, signal).text(monitor, content.toString());
         PgBaseMethod.run(
                 server, monitor, "rm", "--force", folder.resolve("standby.signal").toString());
-        try (Running postgres =
+        try (RunningProgram postgres =
                 serverProgram(server, version, monitor)
                         .and("-D", folder.toString())
                         .and(settings.stream().map(setting -> "--" + setting).toList())
@@ -108,9 +108,9 @@ final class PgRecovery {
                     throw new JobFailed(
                             "The server has stopped before it had recovered; the job's log says why");
                 }
-                Logs.pause(POLL, monitor);
+                PitrLogs.pause(POLL, monitor);
             }
-            PgPrograms.best(server, "pg_ctl", version)
+            PgProgramLocator.best(server, "pg_ctl", version)
                     .and("stop", "--mode=fast", "-W", "-D", folder.toString())
                     .text(monitor, "");
             postgres.finish();
@@ -118,7 +118,7 @@ final class PgRecovery {
     }
 
     private boolean accepts(String sockets) throws IOException {
-        Program probe = PgPrograms.best(server, "pg_isready", version);
+        ExternalProgram probe = PgProgramLocator.best(server, "pg_isready", version);
         var _ = probe.file(); // a missing program must not count as "not yet"
         try {
             probe.and("--host=" + sockets, "--port=5432").text(monitor, "");

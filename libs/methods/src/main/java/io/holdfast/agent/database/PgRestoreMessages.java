@@ -1,7 +1,7 @@
 package io.holdfast.agent.database;
 
 import io.holdfast.agent.piece.JobFailed;
-import io.holdfast.agent.stream.Said;
+import io.holdfast.agent.stream.ProgramOutput;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
@@ -9,7 +9,7 @@ import java.util.regex.Pattern;
  * Reads the messages of {@code pg_restore --verbose}, and hands on each error with the object that it belongs to. Up to version
  * 11 an error begins with {@code [archiver]}, later with {@code error:}. Its further lines have no prefix.
  */
-final class PgRestoreMessages implements Said.Listener {
+final class PgRestoreMessages implements ProgramOutput.Listener {
     private static final String PREFIX = "pg_restore: ";
     private static final Pattern ENTRY =
             Pattern.compile(

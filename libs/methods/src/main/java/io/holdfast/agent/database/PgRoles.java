@@ -3,8 +3,8 @@ package io.holdfast.agent.database;
 import static java.nio.charset.StandardCharsets.UTF_8;
 
 import io.holdfast.agent.piece.JobMonitor;
-import io.holdfast.agent.stream.Dump;
-import io.holdfast.agent.stream.Stored;
+import io.holdfast.agent.stream.DumpWriter;
+import io.holdfast.agent.stream.StoredDump;
 import io.holdfast.standard.Json;
 import io.holdfast.standard.JsonView;
 import java.io.ByteArrayInputStream;
@@ -63,14 +63,14 @@ final class PgRoles {
             SELECT json_object_agg(rolname, ARRAY(SELECT pg_get_userbyid(roleid) FROM pg_auth_members WHERE member = r.oid)) FROM pg_roles r\
             """;
 
-    private final Postgres postgres;
+    private final PgInstance postgres;
     private final JobMonitor monitor;
     private final List<String> missing = new ArrayList<>();
     private final List<String> statements = new ArrayList<>();
     private final List<String> warnings = new ArrayList<>();
 
     /** Compares a backup's roles with the server's. Changes nothing. */
-    PgRoles(Postgres postgres, Stored stored) throws IOException {
+    PgRoles(PgInstance postgres, StoredDump stored) throws IOException {
         this.postgres = postgres;
         this.monitor = stored.monitor();
         JsonView existing = postgres.json(monitor, EXISTING);
@@ -85,7 +85,7 @@ final class PgRoles {
             if (detailed) {
                 plan(role, existing);
             } else if (!existing.has(role.string())) {
-                missing.add(Postgres.quoted(role.string()));
+                missing.add(PgInstance.quoted(role.string()));
                 warnings.add(
                         "Role "
                                 + shown(role.string())
@@ -94,7 +94,7 @@ final class PgRoles {
         }
     }
 
-    static void add(Postgres postgres, String database, Dump dump) throws IOException {
+    static void add(PgInstance postgres, String database, DumpWriter dump) throws IOException {
         JsonView roles = postgres.json(dump.monitor(), PgProperties.query(QUERY, database));
         dump.add(DETAILS, roles.value().print().getBytes(UTF_8));
         dump.add(
@@ -102,7 +102,7 @@ final class PgRoles {
                 Json.strings(roles.list().stream().map(role -> role.string("name")).toList())
                         .print()
                         .getBytes(UTF_8));
-        Names.warn(
+        NameListFormat.warn(
                 dump.monitor(),
                 "The server-wide settings of these roles are left out, as they have more than 64 KiB: %s",
                 roles.list().stream()
@@ -114,7 +114,7 @@ final class PgRoles {
     private void plan(JsonView role, JsonView existing) {
         String name = role.string("name");
         if (!existing.has(name)) {
-            missing.add(Postgres.quoted(name));
+            missing.add(PgInstance.quoted(name));
             role.list("statements").forEach(statement -> statements.add(statement.string()));
             warnings.add(
                     "Role "
@@ -131,9 +131,9 @@ final class PgRoles {
             if (!existing.has(name) || !existing.has(group)) {
                 statements.add(
                         "GRANT "
-                                + Postgres.quoted(group)
+                                + PgInstance.quoted(group)
                                 + " TO "
-                                + Postgres.quoted(name)
+                                + PgInstance.quoted(name)
                                 + options(membership));
             } else if (existing.list(name).stream()
                     .noneMatch(held -> held.string().equals(group))) {
@@ -157,7 +157,7 @@ final class PgRoles {
     }
 
     private static String shown(String name) {
-        return name.matches("[a-z_][a-z0-9_]*") ? name : Postgres.quoted(name);
+        return name.matches("[a-z_][a-z0-9_]*") ? name : PgInstance.quoted(name);
     }
 
     boolean areMissing() {
@@ -170,20 +170,20 @@ final class PgRoles {
     }
 
     /** Creates the missing roles. They are dropped again unless the restore succeeds. */
-    void create(Restoring restoring) throws IOException {
+    void create(UndoableRestore restore) throws IOException {
         if (areMissing()) {
             String all = String.join(", ", missing);
             // Only a superuser, or a member of a role, can make it the owner of an object.
             postgres.sql(
-                    restoring.lasting(),
+                    restore.lasting(),
                     "BEGIN; CREATE ROLE "
                             + String.join("; CREATE ROLE ", missing)
                             + (postgres.isSuperuser(monitor)
                                     ? ""
                                     : "; GRANT " + all + " TO CURRENT_USER")
                             + "; COMMIT");
-            restoring.unlessDone(
-                    "Role " + Names.some(missing),
+            restore.unlessDone(
+                    "Role " + NameListFormat.some(missing),
                     lasting -> postgres.sql(lasting, "DROP ROLE " + all));
         }
         if (!statements.isEmpty()) {

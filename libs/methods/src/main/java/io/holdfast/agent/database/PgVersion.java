@@ -2,7 +2,7 @@ package io.holdfast.agent.database;
 
 import io.holdfast.agent.piece.JobFailed;
 import io.holdfast.agent.piece.JobMonitor;
-import io.holdfast.agent.stream.Program;
+import io.holdfast.agent.stream.ExternalProgram;
 import java.io.IOException;
 import java.util.Optional;
 import java.util.regex.Matcher;
@@ -37,7 +37,7 @@ record PgVersion(int first, int second) implements Comparable<PgVersion> {
     }
 
     /** Asks one of PostgreSQL's programs. */
-    static PgVersion of(Program program, JobMonitor monitor) throws IOException {
+    static PgVersion of(ExternalProgram program, JobMonitor monitor) throws IOException {
         return parse(program.and("--version").text(monitor, ""));
     }
 

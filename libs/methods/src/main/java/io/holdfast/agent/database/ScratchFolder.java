@@ -1,10 +1,10 @@
 package io.holdfast.agent.database;
 
-import io.holdfast.agent.files.Spare;
+import io.holdfast.agent.files.RestoreSpaceBudget;
 import io.holdfast.agent.piece.JobFailed;
 import io.holdfast.agent.piece.JobMonitor;
-import io.holdfast.agent.stream.Program;
-import io.holdfast.agent.stream.Running;
+import io.holdfast.agent.stream.ExternalProgram;
+import io.holdfast.agent.stream.RunningProgram;
 import java.io.IOException;
 import java.nio.file.Path;
 
@@ -22,16 +22,17 @@ final class ScratchFolder implements AutoCloseable {
             rm -rf --one-file-system "$folder"
             """;
 
-    private final Server server;
-    private final Running shell;
+    private final DatabaseConnection server;
+    private final RunningProgram shell;
     private final Path path;
 
     /** @param sh the shell, as the user who is to own the folder */
-    ScratchFolder(Server server, Program sh, JobMonitor monitor) throws IOException {
+    ScratchFolder(DatabaseConnection server, ExternalProgram sh, JobMonitor monitor)
+            throws IOException {
         this.server = server;
         this.shell =
                 sh.and("-c", SCRIPT, "sh", server.get(SETTING).orElse("/var/tmp"))
-                        .start(Restoring.lasting(monitor));
+                        .start(UndoableRestore.lasting(monitor));
         this.path = Path.of(shell.line());
     }
 
@@ -41,7 +42,7 @@ final class ScratchFolder implements AutoCloseable {
 
     /** @throws JobFailed when its disk is down to its reserve */
     void requireSpace() throws IOException {
-        if (Spare.watch(path).isFull(0)) {
+        if (RestoreSpaceBudget.watch(path).isFull(0)) {
             throw new JobFailed(
                     "There is not enough free space in %s. Name a folder on a larger disk as '%s' in %s"
                             .formatted(path.getParent(), SETTING, server.file()));

@@ -1,8 +1,8 @@
 package io.holdfast.agent.database;
 
 import io.holdfast.agent.piece.JobMonitor;
-import io.holdfast.agent.stream.Program;
-import io.holdfast.agent.stream.Running;
+import io.holdfast.agent.stream.ExternalProgram;
+import io.holdfast.agent.stream.RunningProgram;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.List;
@@ -39,12 +39,13 @@ final class ScratchSandbox implements AutoCloseable {
             exec chroot "$root" sh -c "echo $pid; read -r _; exit 0"
             """;
 
-    private final Running init;
-    private final Server server;
+    private final RunningProgram init;
+    private final DatabaseConnection server;
     private final Path work;
 
     /** @param configured the real server, of which only the programs are used */
-    ScratchSandbox(Server configured, ScratchFolder folder, JobMonitor monitor) throws IOException {
+    ScratchSandbox(DatabaseConnection configured, ScratchFolder folder, JobMonitor monitor)
+            throws IOException {
         // The installation around the programs, with their libraries; never the whole file system.
         List<String> installation =
                 configured
@@ -54,11 +55,11 @@ final class ScratchSandbox implements AutoCloseable {
                         .map(programs -> String.valueOf(programs.getParent()))
                         .stream()
                         .toList();
-        String nsenter = Program.of("nsenter").file().toString();
-        String setpriv = Program.of("setpriv").file().toString();
+        String nsenter = ExternalProgram.of("nsenter").file().toString();
+        String setpriv = ExternalProgram.of("setpriv").file().toString();
         work = folder.path().resolve("work");
         init =
-                Program.of(
+                ExternalProgram.of(
                                 "unshare",
                                 "--fork",
                                 "--pid",
@@ -72,7 +73,7 @@ final class ScratchSandbox implements AutoCloseable {
                                 folder.path().toString(),
                                 USER)
                         .and(installation)
-                        .start(Restoring.lasting(monitor));
+                        .start(UndoableRestore.lasting(monitor));
         server =
                 configured.confined(
                         List.of(
@@ -95,7 +96,7 @@ final class ScratchSandbox implements AutoCloseable {
     }
 
     /** Settings by which every program runs in here. */
-    Server server() {
+    DatabaseConnection server() {
         return server;
     }
 

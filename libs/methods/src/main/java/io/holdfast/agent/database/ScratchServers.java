@@ -2,9 +2,9 @@ package io.holdfast.agent.database;
 
 import io.holdfast.agent.piece.JobFailed;
 import io.holdfast.agent.piece.JobMonitor;
-import io.holdfast.agent.stream.Program;
-import io.holdfast.agent.stream.Running;
-import io.holdfast.agent.stream.Stored;
+import io.holdfast.agent.stream.ExternalProgram;
+import io.holdfast.agent.stream.RunningProgram;
+import io.holdfast.agent.stream.StoredDump;
 import io.holdfast.standard.Endpoint;
 import io.holdfast.standard.Identifier;
 import io.holdfast.standard.Source;
@@ -27,12 +27,12 @@ final class ScratchServers {
     }
 
     /** @throws IOException when this machine cannot start such a server, which says nothing about the dump */
-    static Loader start(ScratchSandbox sandbox, Source source, Stored stored) throws IOException {
+    static Loader start(ScratchSandbox sandbox, Source source, StoredDump dump) throws IOException {
         return switch (source.method()) {
-            case "postgres" -> postgres(sandbox, source, stored);
-            case "pgbase" -> pgBase(sandbox, stored);
-            case "sqlite" -> sqlite(sandbox, stored);
-            default -> mariaDb(sandbox, source, stored);
+            case "postgres" -> postgres(sandbox, source, dump);
+            case "pgbase" -> pgBase(sandbox, dump);
+            case "sqlite" -> sqlite(sandbox, dump);
+            default -> mariaDb(sandbox, source, dump);
         };
     }
 
@@ -40,35 +40,38 @@ final class ScratchServers {
         return new Identifier(
                 Endpoint.of("localhost", 1),
                 "WRITE",
-                skipFailed ? List.of(Identifier.positional(Restoring.SKIP_FAILED)) : List.of(),
+                skipFailed
+                        ? List.of(Identifier.positional(UndoableRestore.SKIP_FAILED))
+                        : List.of(),
                 location);
     }
 
-    private static PgVersion dumpedVersion(Stored stored) throws JobFailed {
+    private static PgVersion dumpedVersion(StoredDump dump) throws JobFailed {
         return PgVersion.parse(
-                stored.note(PgArchive.SERVER_VERSION)
+                dump.note(PgArchive.SERVER_VERSION)
                         .orElseThrow(() ->
                                 new JobFailed(
                                         "The backup does not say its version of PostgreSQL; the next one will")));
     }
 
-    private static Loader postgres(ScratchSandbox sandbox, Source source, Stored stored)
+    private static Loader postgres(ScratchSandbox sandbox, Source source, StoredDump dump)
             throws IOException {
-        JobMonitor monitor = stored.monitor();
-        Server server = sandbox.server().with("socket", "/tmp").with("user", Postgres.KIND);
-        PgVersion version = dumpedVersion(stored);
-        Program postgres = PgPrograms.best(server, "postgres", version);
+        JobMonitor monitor = dump.monitor();
+        DatabaseConnection server =
+                sandbox.server().with("socket", "/tmp").with("user", PgInstance.KIND);
+        PgVersion version = dumpedVersion(dump);
+        ExternalProgram postgres = PgProgramLocator.best(server, "postgres", version);
         if (PgVersion.of(postgres, monitor).compareTo(version) < 0) {
             throw new JobFailed("PostgreSQL " + version + " is not installed on this client");
         }
         String data = sandbox.work().resolve("data").toString();
-        PgPrograms.best(server, "initdb", version)
+        PgProgramLocator.best(server, "initdb", version)
                 .and(
                         "-N",
                         "-A",
                         "trust",
                         "-U",
-                        Postgres.KIND,
+                        PgInstance.KIND,
                         "-E",
                         "UTF8",
                         "--locale=C",
@@ -78,33 +81,33 @@ final class ScratchServers {
         await(
                 postgres.and("-D", data, "-F", "-h", "", "-k", "/tmp", "--autovacuum=off"),
                 monitor,
-                _ -> Postgres.connect(server, monitor, List.of(Postgres.KIND)));
-        return skipFailed -> PostgresMethod.load(server, target(source.what(), skipFailed), stored);
+                _ -> PgInstance.connect(server, monitor, List.of(PgInstance.KIND)));
+        return skipFailed -> PostgresMethod.load(server, target(source.what(), skipFailed), dump);
     }
 
-    private static Loader pgBase(ScratchSandbox sandbox, Stored stored) throws IOException {
-        var _ = PgRecovery.serverProgram(sandbox.server(), dumpedVersion(stored), stored.monitor());
+    private static Loader pgBase(ScratchSandbox sandbox, StoredDump dump) throws IOException {
+        var _ = PgRecovery.serverProgram(sandbox.server(), dumpedVersion(dump), dump.monitor());
         return _ ->
                 PgBaseMethod.load(
                         sandbox.server(),
                         target(sandbox.work().resolve("data").toString(), false),
-                        stored);
+                        dump);
     }
 
-    private static Loader mariaDb(ScratchSandbox sandbox, Source source, Stored stored)
+    private static Loader mariaDb(ScratchSandbox sandbox, Source source, StoredDump dump)
             throws IOException {
-        JobMonitor monitor = stored.monitor();
+        JobMonitor monitor = dump.monitor();
         String socket = "/tmp/scratch.sock";
-        Server server = sandbox.server().with("socket", socket).with("user", "root");
+        DatabaseConnection server = sandbox.server().with("socket", socket).with("user", "root");
         boolean isMySql = source.method().equals("mysql");
-        Program daemon = server.program(isMySql ? "mysqld" : "mariadbd", "");
+        ExternalProgram daemon = server.program(isMySql ? "mysqld" : "mariadbd", "");
         List<String> options =
                 List.of(
                         "--no-defaults",
                         "--datadir=" + sandbox.work().resolve("data"),
                         "--innodb-flush-log-at-trx-commit=0");
         // On Debian, the programs with MySQL's names are MariaDB's.
-        Program install =
+        ExternalProgram install =
                 daemon.and("--version").text(monitor, "").contains("MariaDB")
                         ? server.program("mariadb-install-db", "")
                                 .and(options)
@@ -115,7 +118,7 @@ final class ScratchServers {
                         : daemon.and(options)
                                 .and("--initialize-insecure", "--secure-file-priv=/tmp");
         install.text(monitor, "");
-        MariaDb client = new MariaDb(server, isMySql, "", "");
+        MariaDbInstance client = new MariaDbInstance(server, isMySql, "", "");
         await(
                 daemon.and(options)
                         .and(
@@ -128,26 +131,27 @@ final class ScratchServers {
                                 "--max-allowed-packet=1G"),
                 monitor,
                 _ -> client.sql(monitor, "", "DO 1"));
-        String database = MariaDb.OF_THE_SERVER.contains(source.what()) ? "copy" : source.what();
+        String database =
+                MariaDbInstance.OF_THE_SERVER.contains(source.what()) ? "copy" : source.what();
         return skipFailed -> {
-            try (Restoring restoring = new Restoring(stored)) {
-                new MariaDbRestore(client, target(database, skipFailed), stored, restoring)
+            try (UndoableRestore restore = new UndoableRestore(dump)) {
+                new MariaDbRestore(client, target(database, skipFailed), dump, restore)
                         .run(Optional.empty());
             }
         };
     }
 
-    private static Loader sqlite(ScratchSandbox sandbox, Stored stored) throws IOException {
+    private static Loader sqlite(ScratchSandbox sandbox, StoredDump dump) throws IOException {
         Path file = sandbox.work().resolve("data");
-        Program sqlite = sandbox.server().program("sqlite3", "");
-        sqlite.and("-version").text(stored.monitor(), "");
+        ExternalProgram sqlite = sandbox.server().program("sqlite3", "");
+        sqlite.and("-version").text(dump.monitor(), "");
         return _ -> {
-            stored.feed(
+            dump.feed(
                     SqliteMethod.DATABASE,
                     sandbox.server().program("dd", "").and("of=" + file, "bs=1M", "status=none"));
             String found =
                     sqlite.and("-batch", "-bail", file.toString())
-                            .text(stored.monitor(), "PRAGMA quick_check(5);");
+                            .text(dump.monitor(), "PRAGMA quick_check(5);");
             if (!found.equals("ok")) {
                 throw new JobFailed("SQLite finds the file damaged: " + found);
             }
@@ -155,11 +159,12 @@ final class ScratchServers {
     }
 
     /** Starts a server, and waits until a query succeeds. */
-    private static void await(Program daemon, JobMonitor monitor, Restoring.Step query)
+    private static void await(
+            ExternalProgram daemon, JobMonitor monitor, UndoableRestore.Step query)
             throws IOException {
-        Running server = daemon.start(monitor);
+        RunningProgram server = daemon.start(monitor);
         for (int poll = 0; ; poll++) {
-            Logs.pause(POLL, monitor);
+            PitrLogs.pause(POLL, monitor);
             try {
                 query.run(monitor);
                 return;

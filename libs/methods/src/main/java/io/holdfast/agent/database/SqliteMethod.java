@@ -3,14 +3,14 @@ package io.holdfast.agent.database;
 import io.holdfast.agent.method.Parameters;
 import io.holdfast.agent.piece.JobFailed;
 import io.holdfast.agent.piece.JobMonitor;
-import io.holdfast.agent.stream.Dump;
-import io.holdfast.agent.stream.Program;
-import io.holdfast.agent.stream.Running;
-import io.holdfast.agent.stream.Stored;
+import io.holdfast.agent.stream.DumpWriter;
+import io.holdfast.agent.stream.ExternalProgram;
+import io.holdfast.agent.stream.RunningProgram;
+import io.holdfast.agent.stream.StoredDump;
 import io.holdfast.agent.stream.StreamMethod;
 import io.holdfast.standard.DatabaseNames;
 import io.holdfast.standard.Identifier;
-import io.holdfast.transport.wire.Errors;
+import io.holdfast.transport.wire.RpcErrors;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.LinkOption;
@@ -63,7 +63,7 @@ record SqliteMethod(String version, Path home) implements StreamMethod {
     }
 
     @Override
-    public Dumping dump(Identifier input) {
+    public Dumper dump(Identifier input) {
         Path file = file(input);
         return dump -> {
             if (!Files.isRegularFile(file)) {
@@ -74,7 +74,7 @@ record SqliteMethod(String version, Path home) implements StreamMethod {
     }
 
     @Override
-    public Loading load(Identifier output) {
+    public Loader load(Identifier output) {
         Path file = file(output);
         return stored -> {
             if (!Files.isDirectory(file.resolveSibling(""))) {
@@ -90,7 +90,7 @@ record SqliteMethod(String version, Path home) implements StreamMethod {
     private static Path file(Identifier identifier) {
         Optional<String> correction = DatabaseNames.correction("sqlite", identifier.location());
         if (correction.isPresent()) {
-            throw Errors.refused(
+            throw RpcErrors.refused(
                     "Refused " + identifier + ": its location is no absolute path of a file",
                     correction.get());
         }
@@ -98,17 +98,17 @@ record SqliteMethod(String version, Path home) implements StreamMethod {
     }
 
     /** A database file, and the user as whom everything touches it. */
-    private record Place(Server server, Path file, String user) {
-        Program tool(String name, String... arguments) {
+    private record Place(DatabaseConnection server, Path file, String user) {
+        ExternalProgram tool(String name, String... arguments) {
             return server.program(name, user).and(arguments);
         }
 
-        Program sqlite() {
+        ExternalProgram sqlite() {
             return tool("sqlite3", "-batch", "-bail", "-init", "/dev/null");
         }
 
         /** With {@code -safe} where the version has it. What keeps a schema from running anything is {@code WARY}, which needs 3.31. */
-        Program safeSqlite(JobMonitor monitor) throws IOException {
+        ExternalProgram safeSqlite(JobMonitor monitor) throws IOException {
             Matcher version = VERSION.matcher(tool("sqlite3", "-version").text(monitor, ""));
             int minor =
                     version.lookingAt() ? Integer.parseInt(version.group(1)) : Integer.MAX_VALUE;
@@ -123,8 +123,11 @@ record SqliteMethod(String version, Path home) implements StreamMethod {
 
     /** Who owns a part of the way can lead it anywhere, so the first such user's rights are used, and not root's. */
     private Place place(Path named) throws IOException {
-        SqliteFiles.requireOwn(named);
-        return new Place(Server.named(home, name(), Server.MAIN), named, firstOwner(named));
+        SqliteFileCheck.requireOwn(named);
+        return new Place(
+                DatabaseConnection.named(home, name(), DatabaseConnection.MAIN),
+                named,
+                firstOwner(named));
     }
 
     private static String firstOwner(Path path) throws IOException {
@@ -141,17 +144,17 @@ record SqliteMethod(String version, Path home) implements StreamMethod {
         return "";
     }
 
-    private static void dump(Place place, Dump dump) throws IOException {
+    private static void dump(Place place, DumpWriter dump) throws IOException {
         JobMonitor monitor = dump.monitor();
         String file = place.file().toString();
-        try (Running reader = place.safeSqlite(monitor).and(file).start(monitor)) {
+        try (RunningProgram reader = place.safeSqlite(monitor).and(file).start(monitor)) {
             reader.tell(WARY);
             var _ = reader.line();
             reader.tell(PATIENCE + "BEGIN; SELECT count(*) FROM sqlite_master;\n");
             var _ = reader.line();
             reader.tell("PRAGMA journal_mode;\n");
             if (reader.line().equals("wal")) {
-                Program header = place.tool("head", "-c", "" + WAL_HEADER, file + WAL);
+                ExternalProgram header = place.tool("head", "-c", "" + WAL_HEADER, file + WAL);
                 byte[] before = header.bytes(monitor, "");
                 dump.add(DATABASE + WAL, place.tool("cat", file + WAL));
                 if (before.length < WAL_HEADER
@@ -173,12 +176,12 @@ record SqliteMethod(String version, Path home) implements StreamMethod {
         }
     }
 
-    private static String load(Place place, Stored stored) throws IOException {
+    private static String load(Place place, StoredDump stored) throws IOException {
         JobMonitor monitor = stored.monitor();
         String file = place.file().toString();
         String what = "Database " + file;
         boolean exists = Files.exists(place.file());
-        Restoring.requireFree(stored, exists, what);
+        UndoableRestore.requireFree(stored, exists, what);
         for (String log : List.of(WAL, "-journal")) {
             if (!exists && Files.exists(Path.of(file + log))) {
                 throw new JobFailed(
@@ -188,14 +191,14 @@ record SqliteMethod(String version, Path home) implements StreamMethod {
             }
         }
         var _ = stored.size(DATABASE);
-        Program sqlite = place.safeSqlite(monitor);
+        ExternalProgram sqlite = place.safeSqlite(monitor);
         if (stored.dryRun()) {
-            return Restoring.told(stored, exists, what);
+            return UndoableRestore.told(stored, exists, what);
         }
-        try (Restoring restoring = new Restoring(stored)) {
+        try (UndoableRestore restore = new UndoableRestore(stored)) {
             Path folder = Objects.requireNonNull(place.file().getParent());
-            String fresh = folder.resolve(restoring.name("new")).toString();
-            restoring.atEnd(
+            String fresh = folder.resolve(restore.name("new")).toString();
+            restore.atEnd(
                     fresh,
                     lasting ->
                             place.tool("rm", "-f", fresh, fresh + WAL, fresh + "-shm")
@@ -209,7 +212,7 @@ record SqliteMethod(String version, Path home) implements StreamMethod {
                             place.tool("dd", "of=" + fresh + suffix, "bs=1M", "status=none"));
                 }
             }
-            Program opened = sqlite.and(fresh);
+            ExternalProgram opened = sqlite.and(fresh);
             opened.text(monitor, WARY + "PRAGMA wal_checkpoint(TRUNCATE);\n");
             if (stored.foreign()) {
                 monitor.say(
@@ -219,7 +222,7 @@ record SqliteMethod(String version, Path home) implements StreamMethod {
                 check(opened, monitor);
             }
             if (exists) {
-                replace(place, folder, restoring, monitor);
+                replace(place, folder, restore, monitor);
             } else {
                 String mode =
                         stored.note("mode")
@@ -228,38 +231,39 @@ record SqliteMethod(String version, Path home) implements StreamMethod {
                 place.tool("chmod", mode, fresh).text(monitor, "");
                 place.tool("sync", fresh).text(monitor, "");
                 place.tool("ln", "-T", fresh, file).text(monitor, "");
-                place.tool("sync", folder.toString()).text(restoring.lasting(), "");
+                place.tool("sync", folder.toString()).text(restore.lasting(), "");
             }
-            return Restoring.told(stored, exists, what);
+            return UndoableRestore.told(stored, exists, what);
         }
     }
 
-    private static void replace(Place place, Path folder, Restoring restoring, JobMonitor monitor)
+    private static void replace(
+            Place place, Path folder, UndoableRestore restore, JobMonitor monitor)
             throws IOException {
         try {
             // SQLite's own copy is one transaction, and programs that have the file open go on.
             place.sqlite()
                     .and(place.file().toString())
                     .in(folder)
-                    .text(monitor, WARY + PATIENCE + ".restore " + restoring.name("new") + "\n");
+                    .text(monitor, WARY + PATIENCE + ".restore " + restore.name("new") + "\n");
         } catch (JobFailed e) {
             if (!String.valueOf(e.getMessage())
                     .matches("(?s).*(not a database|malformed|unsupported file format).*")) {
                 throw e;
             }
-            replaceFile(place, folder, restoring);
+            replaceFile(place, folder, restore);
             monitor.warn(
                     place.file()
                             + " was too damaged to be opened, so it is a new file now. Restart the programs that use it");
         }
     }
 
-    private static void replaceFile(Place place, Path folder, Restoring restoring)
+    private static void replaceFile(Place place, Path folder, UndoableRestore restore)
             throws IOException {
-        JobMonitor lasting = restoring.lasting();
+        JobMonitor lasting = restore.lasting();
         String file = place.file().toString();
-        String fresh = folder.resolve(restoring.name("new")).toString();
-        String old = folder.resolve(restoring.name("old")).toString();
+        String fresh = folder.resolve(restore.name("new")).toString();
+        String old = folder.resolve(restore.name("old")).toString();
         place.tool("chown", "--reference=" + file, fresh).text(lasting, "");
         place.tool("chmod", "--reference=" + file, fresh).text(lasting, "");
         place.tool("sync", fresh).text(lasting, "");
@@ -270,15 +274,14 @@ record SqliteMethod(String version, Path home) implements StreamMethod {
                         .toList();
         for (String log : logs) {
             place.tool("mv", "-T", file + log, old + log).text(lasting, "");
-            restoring.unlessDone(
+            restore.unlessDone(
                     old + log,
                     _ -> place.tool("mv", "-T", old + log, file + log).text(lasting, ""));
         }
         place.tool("mv", "-T", fresh, file).text(lasting, "");
-        restoring.done();
+        restore.done();
         logs.forEach(log ->
-                restoring.atEnd(
-                        old + log, _ -> place.tool("rm", "-f", old + log).text(lasting, "")));
+                restore.atEnd(old + log, _ -> place.tool("rm", "-f", old + log).text(lasting, "")));
         place.tool("sync", folder.toString()).text(lasting, "");
     }
 
@@ -286,7 +289,7 @@ record SqliteMethod(String version, Path home) implements StreamMethod {
      * A warning only: the backup of a damaged database may be all that is left, and the check lacks the application's functions.
      * Constraints are left out: in spite of {@code -safe}, one can call the shell's {@code edit} and {@code writefile}.
      */
-    private static void check(Program opened, JobMonitor monitor) throws IOException {
+    private static void check(ExternalProgram opened, JobMonitor monitor) throws IOException {
         String said;
         try {
             said =

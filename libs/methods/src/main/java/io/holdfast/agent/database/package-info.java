@@ -7,7 +7,7 @@
  *   <li>another client's dump reaches no server, unless an operator vouches for it.
  * </ul>
  *
- * <p>How a server is reached stands in a file on the client ({@code Server}), never in an order.
+ * <p>How a server is reached stands in a file on the client ({@code DatabaseConnection}), never in an order.
  */
 @NullMarked
 package io.holdfast.agent.database;

@@ -10,12 +10,12 @@ import java.util.concurrent.atomic.AtomicBoolean;
 /** Gives restored files and folders their owner, extended attributes, mode and time, by descriptor. Thread-safe. */
 final class AttributeWriter {
     private final JobMonitor monitor;
-    private final Owners owners;
+    private final OwnerMapper owners;
     private final boolean unprivileged;
     private final boolean root = Posix.isRoot();
     private final AtomicBoolean ownersTold = new AtomicBoolean();
 
-    AttributeWriter(JobMonitor monitor, Owners owners, boolean unprivileged) {
+    AttributeWriter(JobMonitor monitor, OwnerMapper owners, boolean unprivileged) {
         this.unprivileged = unprivileged;
         this.monitor = monitor;
         this.owners = owners;
@@ -45,12 +45,15 @@ final class AttributeWriter {
                 .reversed()
                 .forEach((name, value) -> {
                     if (!FileScanner.NETWORK_ACLS.contains(name)
-                            && (!strips || !name.equals(Privileged.CAPABILITIES))) {
+                            && (!strips || !name.equals(PrivilegedFileCounts.CAPABILITIES))) {
                         xattr(fd, path, name, value);
                     }
                 });
         if (entry.type() != ManifestEntry.Type.SYMLINK) {
-            Posix.fchmod(fd, attributes.mode() & ~(strips ? Privileged.SET_UID_OR_GID : 0), path);
+            Posix.fchmod(
+                    fd,
+                    attributes.mode() & ~(strips ? PrivilegedFileCounts.SET_UID_OR_GID : 0),
+                    path);
         }
         // After the mode: chmod rewrites an NFSv4 ACL.
         attributes

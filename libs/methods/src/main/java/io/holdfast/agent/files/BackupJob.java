@@ -1,6 +1,6 @@
 package io.holdfast.agent.files;
 
-import io.holdfast.agent.piece.Headroom;
+import io.holdfast.agent.piece.HeapGuard;
 import io.holdfast.agent.piece.JobFailed;
 import io.holdfast.agent.piece.JobMonitor;
 import io.holdfast.agent.piece.JobStorage;
@@ -119,7 +119,7 @@ public final class BackupJob {
             Spec spec,
             Path source,
             UUID store,
-            Moment moment,
+            SnapshotView moment,
             Set<ChunkId> lacking,
             JobMonitor monitor,
             InstantSource clock,
@@ -143,14 +143,14 @@ public final class BackupJob {
             return Runtime.getRuntime().maxMemory() / 5 * 4;
         }
 
-        /** See {@link Headroom#spare}. */
+        /** See {@link HeapGuard#spare}. */
         default long spareBytes(long enough) {
-            return Headroom.HEAP.spare(enough);
+            return HeapGuard.HEAP.spare(enough);
         }
 
-        /** See {@link Slices#FOLDER_NAMES}. */
+        /** See {@link LargeFolderSlicer#FOLDER_NAMES}. */
         default int folderNames() {
-            return Slices.FOLDER_NAMES;
+            return LargeFolderSlicer.FOLDER_NAMES;
         }
 
         /** How long a backup runs between two part pieces. */
@@ -194,11 +194,11 @@ public final class BackupJob {
      *     commit was lost, perhaps it was
      */
     public Result run() throws IOException {
-        return run(source(spec, monitor), Moment.NONE);
+        return run(source(spec, monitor), SnapshotView.NONE);
     }
 
     /** The same, of what {@link #source} has found, as it was at that moment. */
-    Result run(Path source, Moment moment) throws IOException {
+    Result run(Path source, SnapshotView moment) throws IOException {
         monitor.session(storage);
         FileCache.Key cacheKey =
                 new FileCache.Key(
@@ -209,13 +209,13 @@ public final class BackupJob {
                 new PieceWriter.Spec(spec.job(), spec.record(), spec.chunking(), spec.beside());
         Set<ChunkId> lacking = new HashSet<>();
         for (int pass = 1; pass <= MAX_PASSES; pass++) {
-            try (KnownFiles known =
+            try (FileCacheLookup known =
                             pass < MAX_PASSES
-                                    ? KnownFiles.open(
+                                    ? FileCacheLookup.open(
                                             List.of(partFile, cacheFile), cacheKey, storage)
-                                    : KnownFiles.NONE;
+                                    : FileCacheLookup.NONE;
                     FileCache.Writer next = new FileCache.Writer(cacheFile, cacheKey)) {
-                NextCache notes = new NextCache(next, partFile);
+                FileCacheWriter notes = new FileCacheWriter(next, partFile);
                 Pass walk =
                         new Pass(
                                 spec,
@@ -275,7 +275,7 @@ public final class BackupJob {
     static Path source(Spec spec, JobMonitor monitor) throws IOException {
         Path named = PathBytes.path(spec.source());
         try {
-            Path real = Symlinks.realSource(named, new FileScanner(spec.rules()));
+            Path real = SymlinkPolicy.realSource(named, new FileScanner(spec.rules()));
             if (!real.equals(named)
                     && (Files.isSymbolicLink(named) || !named.normalize().equals(named))) {
                 monitor.info(spec.source(), "stands for " + real + ", which is backed up");

@@ -52,8 +52,8 @@ final class ContentComparer implements AutoCloseable {
                 }
             }
             InputStream data = file.data(entry.holes());
-            if (entry.digest() != 0 && entry.size() <= Bundle.FILE_BYTES) {
-                byte[] bytes = data.readNBytes(Bundle.FILE_BYTES);
+            if (entry.digest() != 0 && entry.size() <= SmallFileBundler.FILE_BYTES) {
+                byte[] bytes = data.readNBytes(SmallFileBundler.FILE_BYTES);
                 return ManifestEntry.digestOf(bytes, bytes.length) == entry.digest();
             }
             return hasChunks(data, entry.content());

@@ -1,6 +1,6 @@
 package io.holdfast.agent.files;
 
-import io.holdfast.agent.piece.Headroom;
+import io.holdfast.agent.piece.HeapGuard;
 import io.holdfast.agent.piece.KnownChunk;
 import io.holdfast.chunk.ChunkId;
 import io.holdfast.chunk.ManifestEntry.Hole;
@@ -12,6 +12,7 @@ import java.io.IOException;
 import java.io.OutputStream;
 import java.io.UncheckedIOException;
 import java.nio.ByteBuffer;
+import java.nio.channels.Channels;
 import java.nio.channels.FileChannel;
 import java.nio.file.Files;
 import java.nio.file.NoSuchFileException;
@@ -46,7 +47,7 @@ import org.jspecify.annotations.Nullable;
  * file    = u16 n name  i64 size mtime ctime inode digest  u32 flags  place  u32 n hole  u32 n chunk
  *           the top bit of flags: the file has no extended attributes
  *           before "HFCACHE5": a device number for the digest, and that bit overlooked some ACLs; both are ignored
- * place   = u16 offset total, of a file in a {@link Bundle}; else zeros. "HFCACHE3" is the same without it
+ * place   = u16 offset total, of a file in a {@link SmallFileBundler}; else zeros. "HFCACHE3" is the same without it
  * hole    = i64 offset length
  * chunk   = 32 id  32 content key  16 fingerprint
  * </pre>
@@ -141,7 +142,7 @@ public final class FileCache implements Closeable {
             boolean bare,
             List<Hole> holes,
             List<KnownChunk> content,
-            Bundle.Place place) {
+            SmallFileBundler.Place place) {
         /** Copies the lists. */
         public Known {
             holes = List.copyOf(holes);
@@ -151,7 +152,17 @@ public final class FileCache implements Closeable {
         /** A folder's own entry. */
         static Known ofNodes(List<KnownChunk> nodes) {
             return new Known(
-                    NODES.bytes(), 0, 0, 0, 0, 0, 0, false, List.of(), nodes, Bundle.Place.NONE);
+                    NODES.bytes(),
+                    0,
+                    0,
+                    0,
+                    0,
+                    0,
+                    0,
+                    false,
+                    List.of(),
+                    nodes,
+                    SmallFileBundler.Place.NONE);
         }
 
         /** True when a file with these attributes has not been written since. Its device number is not compared: a remount may change it. */
@@ -284,7 +295,7 @@ public final class FileCache implements Closeable {
     /** Whether the heap has so many bytes, and a tenth of itself for the files that are then read. */
     private static boolean hasRoom(long bytes) {
         long enough = bytes + Runtime.getRuntime().maxMemory() / 10;
-        return bytes < SMALL_READ_BYTES || Headroom.HEAP.spare(enough) >= enough;
+        return bytes < SMALL_READ_BYTES || HeapGuard.HEAP.spare(enough) >= enough;
     }
 
     /** A file name as a key of a map. */
@@ -331,10 +342,10 @@ public final class FileCache implements Closeable {
             long inode = payload.getLong();
             long digest = payload.getLong();
             int flags = payload.getInt();
-            Bundle.Place place =
+            SmallFileBundler.Place place =
                     magic != WITHOUT_BUNDLES
-                            ? new Bundle.Place(payload.getChar(), payload.getChar())
-                            : Bundle.Place.NONE;
+                            ? new SmallFileBundler.Place(payload.getChar(), payload.getChar())
+                            : SmallFileBundler.Place.NONE;
             int holeCount = payload.getInt();
             if (holeCount < 0 || holeCount > payload.remaining() / 16) {
                 throw new IOException("damaged block of the file cache (holes)");
@@ -458,9 +469,7 @@ public final class FileCache implements Closeable {
                             StandardOpenOption.CREATE,
                             StandardOpenOption.TRUNCATE_EXISTING,
                             StandardOpenOption.WRITE);
-            this.out =
-                    new BufferedOutputStream(
-                            java.nio.channels.Channels.newOutputStream(file), 1 << 16);
+            this.out = new BufferedOutputStream(Channels.newOutputStream(file), 1 << 16);
         }
 
         /**

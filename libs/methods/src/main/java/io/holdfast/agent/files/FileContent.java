@@ -17,7 +17,7 @@ record FileContent(
         long size,
         List<ManifestEntry.Hole> holes,
         List<KnownChunk> chunks,
-        Bundle.Place place,
+        SmallFileBundler.Place place,
         long digest,
         boolean cacheable) {
     /** Of a file that has not changed since it was read. */
@@ -35,7 +35,7 @@ record FileContent(
     }
 
     /** The same file, whose bytes are in a bundle. */
-    FileContent in(KnownChunk bundle, Bundle.Place at) {
+    FileContent in(KnownChunk bundle, SmallFileBundler.Place at) {
         return new FileContent(
                 stat, flags, bare, size, holes, List.of(bundle), at, digest, cacheable);
     }

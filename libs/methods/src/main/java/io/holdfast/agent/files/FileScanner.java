@@ -267,8 +267,8 @@ public final class FileScanner {
         }
     }
 
-    /** Opens a folder as {@link OpenFolders#open} does, and fails as the JDK would. */
-    static int open(OpenFolders folders, byte[] path) throws IOException {
+    /** Opens a folder as {@link FolderHandles#open} does, and fails as the JDK would. */
+    static int open(FolderHandles folders, byte[] path) throws IOException {
         try {
             return folders.open(path);
         } catch (Posix.Failure e) {

@@ -7,8 +7,8 @@ import io.holdfast.agent.proto.v1.Outcome;
 import io.holdfast.agent.proto.v1.RestoreOrder;
 import io.holdfast.standard.Identifier;
 import io.holdfast.standard.Overwrite;
-import io.holdfast.transport.wire.Errors;
-import io.holdfast.transport.wire.Wire;
+import io.holdfast.transport.wire.RpcErrors;
+import io.holdfast.transport.wire.WireCodec;
 import java.io.File;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
@@ -89,7 +89,7 @@ public final class FilesMethod implements Method {
         Identifier input = backup.input();
         BackupOrder what = backup.order();
         if (!input.location().startsWith("/")) {
-            throw Errors.refused(
+            throw RpcErrors.refused(
                     "Refused input " + input + ": its location is not an absolute path",
                     "Correct the client's source path");
         }
@@ -102,7 +102,7 @@ public final class FilesMethod implements Method {
         try {
             new FileScanner(rules).excludesAnything();
         } catch (IllegalArgumentException e) {
-            throw Errors.refused(
+            throw RpcErrors.refused(
                     "Refused job " + id + ": " + e.getMessage(), "Correct the pattern");
         }
         return new BackupJob.Spec(
@@ -129,7 +129,7 @@ public final class FilesMethod implements Method {
                 .map(Identifier.Param::value)
                 .map(source -> {
                     if (!source.startsWith(folder) || source.length() == folder.length()) {
-                        throw Errors.refused(
+                        throw RpcErrors.refused(
                                 "Refused source '" + source + "': it is not in " + location,
                                 "Correct the client's sources");
                     }
@@ -145,7 +145,7 @@ public final class FilesMethod implements Method {
         RestoreOrder what = restore.order();
         String target = what.getTarget().isEmpty() ? output.location() : what.getTarget();
         if (!output.location().isEmpty() && !target.equals(output.location())) {
-            throw Errors.refused(
+            throw RpcErrors.refused(
                     "Refused job "
                             + id
                             + ": its target "
@@ -155,7 +155,7 @@ public final class FilesMethod implements Method {
                     "Correct the order");
         }
         if (!target.startsWith("/") || target.indexOf('\0') >= 0) {
-            throw Errors.refused(
+            throw RpcErrors.refused(
                     "Refused target '" + target + "': it is not an absolute path",
                     "Name an absolute path");
         }
@@ -176,7 +176,7 @@ public final class FilesMethod implements Method {
             // The folder for owners' copies is an administrator's choice, and nothing else is
             // restored above it.
             if (spec.foreign() && output.param("copy").isEmpty()) {
-                TargetRoute.requireDirect(spec.target());
+                TargetPathTrace.requireDirect(spec.target());
             }
             if (what.getDryRun()) {
                 RestorePreview.Result seen =
@@ -184,7 +184,7 @@ public final class FilesMethod implements Method {
                 return withCautions(outcome(seen, target), what, seen.privileged(), seen.detour());
             }
             if (what.hasGrant()) {
-                Spare.keep(target, monitor);
+                RestoreSpaceBudget.keep(target, monitor);
             }
             RestoreJob.Result done = new RestoreJob(spec, restore.key(), storage, monitor).run();
             return withCautions(outcome(done), what, done.privileged(), done.detour());
@@ -197,7 +197,10 @@ public final class FilesMethod implements Method {
 
     /** Adds what the operator should know to the message. It is no warning: the restore is as it was ordered. */
     private static Outcome.Builder withCautions(
-            Outcome.Builder outcome, RestoreOrder order, Privileged privileged, String detour) {
+            Outcome.Builder outcome,
+            RestoreOrder order,
+            PrivilegedFileCounts privileged,
+            String detour) {
         return outcome.setMessage(
                 Stream.of(
                                 outcome.getMessage(),
@@ -209,7 +212,7 @@ public final class FilesMethod implements Method {
 
     private static Overwrite overwrite(RestoreOrder what) {
         if (what.getOverwrite() == RestoreOrder.Overwrite.UNRECOGNIZED) {
-            throw Errors.refused(
+            throw RpcErrors.refused(
                     "This agent does not know what the restore is to overwrite",
                     "Install its newest version");
         }
@@ -220,8 +223,8 @@ public final class FilesMethod implements Method {
         Outcome.Builder outcome =
                 Outcome.newBuilder()
                         .setState(Outcome.State.COMPLETED)
-                        .setPieceHeader(Wire.bytes(result.pieceHeader()))
-                        .setRoot(Wire.bytes(result.root()))
+                        .setPieceHeader(WireCodec.bytes(result.pieceHeader()))
+                        .setRoot(WireCodec.bytes(result.root()))
                         .setSourceBytes(result.sourceBytes())
                         .setFilesTotal(result.files())
                         .setFilesUnchanged(result.unchanged())

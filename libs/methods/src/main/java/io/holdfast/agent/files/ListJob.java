@@ -12,7 +12,7 @@ import io.holdfast.agent.proto.v1.ListEntry;
 import io.holdfast.chunk.ChunkId;
 import io.holdfast.chunk.ManifestEntry;
 import io.holdfast.chunk.ManifestReader;
-import io.holdfast.common.PathText;
+import io.holdfast.common.PathEscaper;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.security.SecureRandom;
@@ -41,7 +41,7 @@ public final class ListJob {
     private final PieceKey key;
     private final JobStorage storage;
     private final Consumer<ListEntry> entries;
-    private final FirstNames firstNames = new FirstNames();
+    private final HardLinkIndex firstNames = new HardLinkIndex();
 
     /** Lists into {@code entries}, which may block. */
     public ListJob(PieceKey key, JobStorage storage, Consumer<ListEntry> entries) {
@@ -71,7 +71,7 @@ public final class ListJob {
     /**
      * Lists a folder's entries, or the one file that {@code path} names.
      *
-     * @param path below the piece's root, see {@link PathText#readings}; empty for the root
+     * @param path below the piece's root, see {@link PathEscaper#readings}; empty for the root
      * @param recursive whether what is in folders below is listed too
      * @throws NotFound when there is no such path
      * @throws JobFailed when the folders that are open take too much memory
@@ -133,7 +133,7 @@ public final class ListJob {
 
     private static List<ManifestEntry> find(PieceReader piece, ManifestEntry root, String path)
             throws IOException {
-        for (byte[] reading : PathText.readings(path)) {
+        for (byte[] reading : PathEscaper.readings(path)) {
             Optional<List<ManifestEntry>> found = piece.steps(root, reading);
             if (found.isPresent()) {
                 return found.get();

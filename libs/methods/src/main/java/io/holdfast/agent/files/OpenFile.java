@@ -107,12 +107,12 @@ final class OpenFile implements AutoCloseable {
     boolean isZero(Hole range, Runnable checkCancelled) throws Posix.Failure {
         long end = range.offset() + range.length();
         long at = Posix.seekData(fd, range.offset(), end, name);
-        byte[] buffer = new byte[(int) Math.min(end - at, Scratch.CONTENT_BYTES)];
+        byte[] buffer = new byte[(int) Math.min(end - at, SyscallBuffer.CONTENT_BYTES)];
         while (at < end) {
             checkCancelled.run();
             int count =
                     Posix.pread(fd, buffer, 0, (int) Math.min(buffer.length, end - at), at, name);
-            if (count == 0 || !ContentWriter.isZero(buffer, 0, count)) {
+            if (count == 0 || !FileContentWriter.isZero(buffer, 0, count)) {
                 return false;
             }
             at = Posix.seekData(fd, at + count, end, name);

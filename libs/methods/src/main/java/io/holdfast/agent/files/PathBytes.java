@@ -1,6 +1,6 @@
 package io.holdfast.agent.files;
 
-import io.holdfast.common.PathText;
+import io.holdfast.common.PathEscaper;
 import java.io.ByteArrayOutputStream;
 import java.net.URI;
 import java.nio.charset.StandardCharsets;
@@ -128,9 +128,9 @@ public final class PathBytes {
         return !dots;
     }
 
-    /** A path for people, as {@link PathText#of} spells it. */
+    /** A path for people, as {@link PathEscaper#of} spells it. */
     public static String text(byte[] bytes) {
-        return PathText.of(bytes);
+        return PathEscaper.of(bytes);
     }
 
     /** {@code folder/name}, or the name alone below an empty folder. */

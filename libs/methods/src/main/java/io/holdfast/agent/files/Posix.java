@@ -190,15 +190,16 @@ final class Posix {
 
     /** One call; what it answers is negative when it failed. */
     private interface Call {
-        long invoke(Scratch arena, MemorySegment state) throws Throwable;
+        long invoke(SyscallBuffer arena, MemorySegment state) throws Throwable;
     }
 
     private static long call(String name, byte[] path, Call call) throws Failure {
-        return call(name, path, Scratch.begin(), call);
+        return call(name, path, SyscallBuffer.begin(), call);
     }
 
     /** The same, for who has put something into the thread's memory, or will read it afterwards. */
-    private static long call(String name, byte[] path, Scratch arena, Call call) throws Failure {
+    private static long call(String name, byte[] path, SyscallBuffer arena, Call call)
+            throws Failure {
         try {
             MemorySegment state = arena.state();
             long result = call.invoke(arena, state);
@@ -245,9 +246,9 @@ final class Posix {
     /** Reads at most {@code length} bytes from a position; 0 at the end. */
     static int pread(int fd, byte[] into, int offset, int length, long position, byte[] path)
             throws Failure {
-        Scratch memory = Scratch.begin();
+        SyscallBuffer memory = SyscallBuffer.begin();
         MemorySegment content = memory.content();
-        long wanted = Math.min(length, Scratch.CONTENT_BYTES);
+        long wanted = Math.min(length, SyscallBuffer.CONTENT_BYTES);
         int count =
                 (int)
                         call(
@@ -265,7 +266,7 @@ final class Posix {
     /** Writes at most {@code length} bytes at a position, and answers how many. */
     static int pwrite(int fd, byte[] from, int offset, int length, long position, byte[] path)
             throws Failure {
-        int some = Math.min(length, Scratch.CONTENT_BYTES);
+        int some = Math.min(length, SyscallBuffer.CONTENT_BYTES);
         return (int)
                 call(
                         "write",
@@ -329,7 +330,10 @@ final class Posix {
                 folder,
                 path,
                 name -> {
-                    room[0] = fits.test(name) ? room[0] - Slices.NAME_BYTES - name.length : -1;
+                    room[0] =
+                            fits.test(name)
+                                    ? room[0] - LargeFolderSlicer.NAME_BYTES - name.length
+                                    : -1;
                     return room[0] >= 0 && names.add(name);
                 });
         if (room[0] < 0) {
@@ -361,7 +365,7 @@ final class Posix {
 
     private static void eachName(int folder, byte[] path, Predicate<byte[]> goesOn) throws Failure {
         seek(folder, 0, SEEK_SET, path);
-        Scratch memory = Scratch.begin();
+        SyscallBuffer memory = SyscallBuffer.begin();
         MemorySegment entries = memory.content();
         while (true) {
             long size =
@@ -408,7 +412,7 @@ final class Posix {
 
     /** The struct that tells of the file system of a path. */
     static ByteBuffer statvfs(byte[] path) throws Failure {
-        Scratch memory = Scratch.begin();
+        SyscallBuffer memory = SyscallBuffer.begin();
         MemorySegment found = memory.allocate(STATVFS_BYTES, 8);
         call(
                 "statvfs",
@@ -437,7 +441,7 @@ final class Posix {
 
     private static FileScanner.Stat fstatat(int folder, byte[] name, int flags, byte[] path)
             throws Failure {
-        Scratch memory = Scratch.begin();
+        SyscallBuffer memory = SyscallBuffer.begin();
         MemorySegment found = memory.allocate(STAT_BYTES, 8);
         call(
                 "stat",
@@ -465,7 +469,7 @@ final class Posix {
 
     private static FileScanner.Stat statx(int folder, byte[] name, int flags, byte[] path)
             throws Failure {
-        Scratch memory = Scratch.begin();
+        SyscallBuffer memory = SyscallBuffer.begin();
         MemorySegment found = memory.allocate(STATX_BYTES, 8);
         call(
                 "stat",
@@ -526,7 +530,7 @@ final class Posix {
 
     /** A request whose argument points to one number; answers that number afterwards. */
     private static int ioctl(int fd, long request, int number, byte[] path) throws Failure {
-        Scratch memory = Scratch.begin();
+        SyscallBuffer memory = SyscallBuffer.begin();
         MemorySegment argument = memory.allocateFrom(JAVA_LONG, Integer.toUnsignedLong(number));
         call(
                 "flags of",
@@ -783,14 +787,14 @@ final class Posix {
 
     /** A call that fills a buffer, or says that it has not room enough. */
     private interface Filling {
-        long invoke(Scratch arena, MemorySegment state, MemorySegment buffer, long room)
+        long invoke(SyscallBuffer arena, MemorySegment state, MemorySegment buffer, long room)
                 throws Throwable;
     }
 
     private static byte[] grown(String name, byte[] path, Filling filling) throws Failure {
         for (int room = 512; ; room *= 16) {
             try {
-                Scratch memory = Scratch.begin();
+                SyscallBuffer memory = SyscallBuffer.begin();
                 MemorySegment buffer = memory.allocate(room);
                 long size =
                         call(
@@ -810,7 +814,7 @@ final class Posix {
 
     /** Where a symlink points, exactly. */
     static byte[] readlinkat(int folder, byte[] name) throws Failure {
-        Scratch memory = Scratch.begin();
+        SyscallBuffer memory = SyscallBuffer.begin();
         MemorySegment target = memory.allocate(4096);
         long size =
                 call(
@@ -862,7 +866,7 @@ final class Posix {
         return path;
     }
 
-    private static MemorySegment opened(Scratch arena, int fd) {
+    private static MemorySegment opened(SyscallBuffer arena, int fd) {
         return text(arena, ("/proc/self/fd/" + fd).getBytes(StandardCharsets.US_ASCII));
     }
 
@@ -884,7 +888,7 @@ final class Posix {
         return name.getBytes(StandardCharsets.ISO_8859_1);
     }
 
-    private static MemorySegment text(Scratch arena, byte[] bytes) {
+    private static MemorySegment text(SyscallBuffer arena, byte[] bytes) {
         MemorySegment segment = arena.allocate(bytes.length + 1L);
         byte[] ended = Arrays.copyOf(bytes, bytes.length + 1);
         MemorySegment.copy(ended, 0, segment, JAVA_BYTE, 0, ended.length);
@@ -892,7 +896,7 @@ final class Posix {
     }
 
     /** Two {@code struct timespec}: access, change. */
-    private static MemorySegment times(Scratch arena, Timestamp time) {
+    private static MemorySegment times(SyscallBuffer arena, Timestamp time) {
         MemorySegment times = arena.allocate(JAVA_LONG, 4);
         for (int i = 0; i < 4; i += 2) {
             times.setAtIndex(JAVA_LONG, i, time.seconds());

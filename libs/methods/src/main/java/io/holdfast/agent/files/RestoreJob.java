@@ -14,13 +14,13 @@ import java.util.UUID;
 
 /**
  * Brings a data piece, or some paths of it, back into a folder. One thread walks the manifest
- * ({@link TreeWriter}); others read chunks in batches, verify and write them ({@link ContentWriter}).
+ * ({@link TreeWriter}); others read chunks in batches, verify and write them ({@link FileContentWriter}).
  * Hard links come when all files are there, modes and times of folders last, deepest first; in a
  * large tree this is done for the part that is complete, so that memory does not grow with the tree.
  * The piece may be a thief's: what is in it costs its own restore, and not the agent.
  *
  * <p>The target folder stands for the folder that was backed up and takes its attributes (not when
- * only some paths are restored; {@link Vacancy} says what it may hold).
+ * only some paths are restored; {@link EmptyTargetCheck} says what it may hold).
  * Everything is reached from the target's descriptor, step by step,
  * and no symlink below it is ever followed, also none that somebody plants meanwhile. Names that are
  * no names ({@code ..}, a slash) are refused.
@@ -35,8 +35,8 @@ import java.util.UUID;
  * files go on, and the job fails at the end. What replaces a file is written beside it, and takes its
  * place when it is whole.
  *
- * <p>Holes are holes again, and so are whole chunks of zeros. When {@link #run} returns, everything is on disk ({@link Unsynced}).
- * Owners and devices need root; otherwise that is told once. Owners go by name ({@link Owners}).
+ * <p>Holes are holes again, and so are whole chunks of zeros. When {@link #run} returns, everything is on disk ({@link PendingFsyncs}).
+ * Owners and devices need root; otherwise that is told once. Owners go by name ({@link OwnerMapper}).
  */
 public final class RestoreJob {
     /** Twice as deep as a path can lead that Linux takes at once; only a made-up piece is deeper. */
@@ -46,7 +46,7 @@ public final class RestoreJob {
     static final int SETTLE_AFTER = 5_000;
 
     /**
-     * Folders that were made and wait to be filled, in kilobytes: three eighths of the memory, beside {@link FirstNames}.
+     * Folders that were made and wait to be filled, in kilobytes: three eighths of the memory, beside {@link HardLinkIndex}.
      * One of them takes about one; attributes can make it thousands.
      */
     static final long MAX_WAITING = (Runtime.getRuntime().maxMemory() >> 13) * 3;
@@ -55,7 +55,7 @@ public final class RestoreJob {
     private final PieceKey key;
     private final JobStorage storage;
     private final JobMonitor monitor;
-    private final TargetRoute route = new TargetRoute();
+    private final TargetPathTrace route = new TargetPathTrace();
     private final RestoreState state;
 
     /**
@@ -128,7 +128,7 @@ public final class RestoreJob {
             int errors,
             int warnings,
             long firstByteMillis,
-            Privileged privileged,
+            PrivilegedFileCounts privileged,
             String detour) {}
 
     /** A job that has not begun; its time to the first byte counts from here. */
@@ -156,7 +156,7 @@ public final class RestoreJob {
     public Result run() throws IOException {
         monitor.session(storage);
         monitor.phase("restore");
-        Privileged privileged;
+        PrivilegedFileCounts privileged;
         try (PieceReader piece =
                 PieceReader.open(storage, key, spec.pieceHeader(), monitor::checkCancelled)) {
             UUID found = piece.header().record().piece();
@@ -170,14 +170,14 @@ public final class RestoreJob {
                                 + spec.piece()
                                 + "; nothing was restored");
             }
-            Start start = Start.of(piece, spec);
+            RestoreRoot start = RestoreRoot.of(piece, spec);
             int fd = openTarget();
             try {
                 if (!route.detour().isEmpty()) {
                     // A restore that breaks off has no result to say it in.
                     monitor.info(spec.target(), route.detour());
                 }
-                Vacancy.check(fd, spec, piece, start);
+                EmptyTargetCheck.check(fd, spec, piece, start);
                 privileged =
                         new TreeWriter(state, storage, piece, fd, isBlank(fd), start.include())
                                 .run(start.top());
@@ -228,7 +228,7 @@ public final class RestoreJob {
 
     /** Whether a piece may bring a name. No backup holds that of an unfinished file: the next one would count as half restored. */
     static boolean admits(byte[] name, Spec spec) {
-        return PathBytes.isSafeName(name) && !(spec.foreign() && Leftovers.isOne(name));
+        return PathBytes.isSafeName(name) && !(spec.foreign() && PartialFileCleanup.isOne(name));
     }
 
     /** Whether the target holds nothing that a restore has to respect, not even its own attributes. */

@@ -23,10 +23,10 @@ public final class RestorePreview {
     private final PieceKey key;
     private final JobStorage storage;
     private final JobMonitor monitor;
-    private final TargetRoute route = new TargetRoute();
-    private final Owners owners;
-    private final FirstNames firstNames = new FirstNames();
-    private Privileged privileged = Privileged.NONE;
+    private final TargetPathTrace route = new TargetPathTrace();
+    private final OwnerMapper owners;
+    private final HardLinkIndex firstNames = new HardLinkIndex();
+    private PrivilegedFileCounts privileged = PrivilegedFileCounts.NONE;
     private long created;
     private long replaced;
     private long kept;
@@ -48,7 +48,7 @@ public final class RestorePreview {
             long kept,
             long bytes,
             int errors,
-            Privileged privileged,
+            PrivilegedFileCounts privileged,
             String detour) {
         /** For people. */
         public String text() {
@@ -71,7 +71,7 @@ public final class RestorePreview {
         this.key = key;
         this.storage = storage;
         this.monitor = monitor;
-        this.owners = new Owners(spec.numericOwners(), monitor);
+        this.owners = new OwnerMapper(spec.numericOwners(), monitor);
     }
 
     private record Folder(TreePath at, ManifestEntry entry, boolean exists) {}
@@ -90,13 +90,13 @@ public final class RestorePreview {
                         PieceReader.open(
                                 storage, key, spec.pieceHeader(), monitor::checkCancelled);
                 ContentComparer content = new ContentComparer(piece.header(), monitor);
-                OpenFolders there = new OpenFolders(target)) {
-            Start start = Start.of(piece, spec);
+                FolderHandles there = new FolderHandles(target)) {
+            RestoreRoot start = RestoreRoot.of(piece, spec);
             if (target >= 0) {
-                Vacancy.check(target, spec, piece, start);
+                EmptyTargetCheck.check(target, spec, piece, start);
             }
             ManifestEntry top = start.top();
-            Include include = start.include();
+            IncludeFilter include = start.include();
             if (top.type() == ManifestEntry.Type.DIRECTORY) {
                 tree(piece, new Folder(TreePath.TOP, top, target >= 0), include, there, content);
             } else {
@@ -130,12 +130,12 @@ public final class RestorePreview {
     private void tree(
             PieceReader piece,
             Folder top,
-            Include include,
-            OpenFolders there,
+            IncludeFilter include,
+            FolderHandles there,
             ContentComparer content)
             throws IOException {
         Deque<Folder> waiting = new ArrayDeque<>();
-        SourcePlaces places = SourcePlaces.of(piece.header().record(), spec);
+        SourceAncestorPaths places = SourceAncestorPaths.of(piece.header().record(), spec);
         long kilobytes = 0;
         waiting.push(top);
         while (!waiting.isEmpty()) {
@@ -190,8 +190,8 @@ public final class RestorePreview {
         monitor.error(folder.at().bytes(), "the list of this folder is damaged: " + damage);
     }
 
-    private boolean folder(TreePath at, OpenFolders there) throws IOException {
-        FileScanner.Stat found = Existing.at(there, at.bytes());
+    private boolean folder(TreePath at, FolderHandles there) throws IOException {
+        FileScanner.Stat found = OverwriteCheck.at(there, at.bytes());
         if (found != null && found.type() != ManifestEntry.Type.DIRECTORY) {
             monitor.error(
                     at.bytes(),
@@ -203,20 +203,23 @@ public final class RestorePreview {
 
     /** @param there null where its folder is not */
     private void file(
-            TreePath at, ManifestEntry entry, @Nullable OpenFolders there, ContentComparer content)
+            TreePath at,
+            ManifestEntry entry,
+            @Nullable FolderHandles there,
+            ContentComparer content)
             throws IOException {
         if (entry.type() == ManifestEntry.Type.SOCKET) {
             return;
         }
         if (there != null
-                && Existing.stays(
+                && OverwriteCheck.stays(
                         spec.overwrite(), entry, at, there, firstNames, owners, content)) {
             kept++;
             monitor.countUnchanged();
             return;
         }
         boolean isLink = entry.hardlink() != 0 && firstNames.before(entry.hardlink(), at) != null;
-        FileScanner.Stat found = there == null ? null : Existing.at(there, at.bytes());
+        FileScanner.Stat found = there == null ? null : OverwriteCheck.at(there, at.bytes());
         if (found == null) {
             created++;
         } else if (found.type() == ManifestEntry.Type.DIRECTORY) {

@@ -2,7 +2,7 @@ package io.holdfast.agent.files;
 
 import io.holdfast.agent.piece.JobFailed;
 import io.holdfast.agent.piece.JobMonitor;
-import io.holdfast.agent.piece.Threads;
+import io.holdfast.agent.piece.JobThreads;
 import io.holdfast.chunk.ManifestEntry;
 import java.io.IOException;
 import java.util.Set;
@@ -20,7 +20,7 @@ final class RestoreState {
 
     private final RestoreJob.Spec spec;
     private final JobMonitor monitor;
-    private final Unsynced unsynced = new Unsynced();
+    private final PendingFsyncs unsynced = new PendingFsyncs();
     private final long startNanos = System.nanoTime();
     private final AtomicLong firstByteNanos = new AtomicLong(-1);
     private final AtomicLong temporaryNumber = new AtomicLong();
@@ -41,7 +41,7 @@ final class RestoreState {
     }
 
     /** For the walking thread alone. */
-    Unsynced unsynced() {
+    PendingFsyncs unsynced() {
         return unsynced;
     }
 
@@ -56,7 +56,7 @@ final class RestoreState {
 
     /** Throws the first failure, if there was one. */
     void throwFailure() throws IOException {
-        Threads.rethrow(failure.get());
+        JobThreads.rethrow(failure.get());
     }
 
     /** Ends the caller when the restore was cancelled, or has failed. */
@@ -88,7 +88,7 @@ final class RestoreState {
 
     /** A new name for something that is not whole yet. */
     byte[] temporaryName() {
-        return Leftovers.name(spec.job(), temporaryNumber.incrementAndGet());
+        return PartialFileCleanup.name(spec.job(), temporaryNumber.incrementAndGet());
     }
 
     /** Whether a path still leads to what the restore made there; logs an error if not. */

@@ -18,7 +18,7 @@ import java.util.Set;
 import java.util.concurrent.atomic.AtomicInteger;
 import org.jspecify.annotations.Nullable;
 
-/** A folder that a backup is reading, until all its entries are known; or one of the {@link Slices} of its parent. */
+/** A folder that a backup is reading, until all its entries are known; or one of the {@link LargeFolderSlicer} of its parent. */
 final class SourceFolder implements PartPieces.Unfinished {
     private static final FileAttributes NO_ATTRIBUTES =
             new FileAttributes(
@@ -37,7 +37,7 @@ final class SourceFolder implements PartPieces.Unfinished {
     /** The memory that its names take, and its entries if they are plain. */
     long bytes;
 
-    // What it holds in all, and those above it when it began; for FolderMemory alone.
+    // What it holds in all, and those above it when it began; for FolderHeapBudget alone.
     long held;
     long heldAbove;
 

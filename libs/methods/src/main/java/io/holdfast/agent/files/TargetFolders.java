@@ -20,7 +20,7 @@ import org.jspecify.annotations.Nullable;
  * are such until they are finished. In any other one a workshop is made, a folder of mode 0700, and
  * things get their names when they are whole.
  */
-final class TargetFolders extends OpenFolders {
+final class TargetFolders extends FolderHandles {
     private static final int OTHERS = 0077;
     private static final int S_ISGID = 02000;
     private static final byte[] HERE = {};
@@ -28,7 +28,7 @@ final class TargetFolders extends OpenFolders {
     private final Supplier<byte[]> temporaryNames;
     private final int user = Posix.user();
     private byte @Nullable [] parent;
-    private @Nullable Workshop workshop;
+    private @Nullable StagingFolder workshop;
 
     /**
      * Below {@code target}.
@@ -41,7 +41,7 @@ final class TargetFolders extends OpenFolders {
     }
 
     /**
-     * Opens the target folder step by step, following only {@link Symlinks} that no other user can have put there.
+     * Opens the target folder step by step, following only {@link SymlinkPolicy} that no other user can have put there.
      *
      * @param path absolute
      * @param makes whether missing folders are created; else that fails with ENOENT
@@ -49,8 +49,8 @@ final class TargetFolders extends OpenFolders {
      * @return its descriptor; the caller closes it
      * @throws JobFailed when somebody else's symlink is on the way
      */
-    static int openTarget(byte[] path, boolean makes, TargetRoute route) throws IOException {
-        PathWalk walk = new PathWalk(path);
+    static int openTarget(byte[] path, boolean makes, TargetPathTrace route) throws IOException {
+        SafePathResolver walk = new SafePathResolver(path);
         Deque<byte[]> names = walk.names();
         boolean wasInVolume = false;
         try (walk) {
@@ -64,7 +64,7 @@ final class TargetFolders extends OpenFolders {
                 wasInVolume |= route.isInVolume();
                 boolean guarded = walk.isGuardedTo(stat) && !wasInVolume;
                 if (stat.type() == ManifestEntry.Type.SYMLINK) {
-                    if (!guarded || !Symlinks.isOurs(stat) || walk.isEndless()) {
+                    if (!guarded || !SymlinkPolicy.isOurs(stat) || walk.isEndless()) {
                         throw new JobFailed(
                                 "Target "
                                         + PathBytes.text(path)
@@ -90,7 +90,7 @@ final class TargetFolders extends OpenFolders {
         }
     }
 
-    private static FileScanner.Stat statOrMake(int folder, byte[] name, TargetRoute route)
+    private static FileScanner.Stat statOrMake(int folder, byte[] name, TargetPathTrace route)
             throws Posix.Failure {
         route.made(false);
         try {
@@ -120,7 +120,7 @@ final class TargetFolders extends OpenFolders {
 
     /** A folder of our own in one that others may enter; {@code parent} is a descriptor of that. */
     @SuppressWarnings("ArrayRecordComponent")
-    private record Workshop(int parent, byte[] name, int folder) {}
+    private record StagingFolder(int parent, byte[] name, int folder) {}
 
     /**
      * Where something new is made: under this name in this open folder, which stay as they are until
@@ -146,7 +146,7 @@ final class TargetFolders extends OpenFolders {
             }
             parent = wanted;
         }
-        Workshop ours = workshop;
+        StagingFolder ours = workshop;
         if (ours != null) {
             return new Place(ours.folder(), temporaryNames.get(), true);
         }
@@ -195,7 +195,7 @@ final class TargetFolders extends OpenFolders {
         }
     }
 
-    private Workshop openWorkshop(int folder) throws Posix.Failure {
+    private StagingFolder openWorkshop(int folder) throws Posix.Failure {
         byte[] name = temporaryNames.get();
         Posix.mkdirat(folder, name, 0700);
         int made = Posix.openat(folder, name, Posix.O_DIRECTORY | Posix.O_NOFOLLOW, 0);
@@ -211,7 +211,7 @@ final class TargetFolders extends OpenFolders {
                 throw new Posix.Failure("make a private folder", name, Posix.EPERM);
             }
             int parentAgain = Posix.openat(folder, utf8("."), Posix.O_DIRECTORY, 0);
-            return new Workshop(parentAgain, name, made);
+            return new StagingFolder(parentAgain, name, made);
         } catch (Posix.Failure e) {
             Posix.close(made);
             throw e;
@@ -219,7 +219,7 @@ final class TargetFolders extends OpenFolders {
     }
 
     private void closeWorkshop() {
-        Workshop ours = workshop;
+        StagingFolder ours = workshop;
         if (ours != null) {
             workshop = null;
             Posix.close(ours.folder());

@@ -30,7 +30,7 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Reads a folder with all that is below it, or one file, into a {@link PieceWriter}. A few equal workers take folders
- * and files from a {@link ReadQueue}. The worker that finishes the last entry of a folder writes the folder's manifest
+ * and files from a {@link ReadWorkQueue}. The worker that finishes the last entry of a folder writes the folder's manifest
  * node, and goes on with the parent. A reader is used once.
  *
  * <p>What happens to a file that
@@ -69,23 +69,23 @@ final class TreeReader implements PieceWriter.Source {
     private final JobMonitor monitor;
     private final BackupJob.Hook hook;
     private final Path source;
-    private final Moment moment;
+    private final SnapshotView view;
     private final Set<ChunkId> lacking;
     private final FileScanner scanner;
-    private final KnownFiles cache;
-    private final NextCache next;
-    private final Include sources;
-    private final Mounts mounts;
-    private final ReadQueue queue;
-    private final FolderMemory memory;
-    private final Inodes inodes = new Inodes();
+    private final FileCacheLookup cache;
+    private final FileCacheWriter next;
+    private final IncludeFilter sources;
+    private final MountPointTracker mounts;
+    private final ReadWorkQueue queue;
+    private final FolderHeapBudget memory;
+    private final HardLinkTracker inodes = new HardLinkTracker();
     private final boolean seesAllAttributes = Posix.isRoot();
     private volatile @Nullable ManifestEntry top;
 
     private final LongAdder sourceBytes = new LongAdder();
     private final LongAdder fileCount = new LongAdder();
 
-    private final SourceCounts counts;
+    private final SourceFileCounts counts;
     private final Set<String> halfRestored = new ConcurrentSkipListSet<>();
 
     /** Whether a disk is mounted on the source itself. */
@@ -99,30 +99,31 @@ final class TreeReader implements PieceWriter.Source {
     /** The source, or the folder that holds the one file that is the source; open while it runs. */
     private int sourceFolder = -1;
 
-    TreeReader(BackupJob.Pass pass, FileScanner scanner, KnownFiles cache, NextCache next) {
+    TreeReader(
+            BackupJob.Pass pass, FileScanner scanner, FileCacheLookup cache, FileCacheWriter next) {
         this.pass = pass;
         this.spec = pass.spec();
         this.monitor = pass.monitor();
         this.hook = pass.hook();
         this.source = pass.source();
-        this.moment = pass.moment();
+        this.view = pass.moment();
         this.lacking = pass.lacking();
         this.scanner = scanner;
         this.cache = cache;
         this.next = next;
-        this.sources = new Include(spec.sources().stream().map(TargetFolders::utf8).toList());
-        this.counts = new SourceCounts(sources, spec.sources().size());
-        this.mounts = new Mounts(spec.source(), spec.mounted());
+        this.sources = new IncludeFilter(spec.sources().stream().map(TargetFolders::utf8).toList());
+        this.counts = new SourceFileCounts(sources, spec.sources().size());
+        this.mounts = new MountPointTracker(spec.source(), spec.mounted());
         this.mostEntryBytes = hook.entryBytes();
-        this.memory = new FolderMemory(hook::spareBytes, mostEntryBytes / 50);
-        this.queue = new ReadQueue(spec.job(), monitor);
+        this.memory = new FolderHeapBudget(hook::spareBytes, mostEntryBytes / 50);
+        this.queue = new ReadWorkQueue(spec.job(), monitor);
     }
 
     @Override
     public PieceWriter.Contents readInto(PieceWriter writer) throws IOException {
         monitor.forgetLeftOut();
         List<Worker> workers = new ArrayList<>();
-        byte[] path = moment.pathOf(source);
+        byte[] path = view.pathOf(source);
         FileScanner.Stat stat = scanner.stat(Posix.AT_FDCWD, path);
         boolean folder = stat.type() == ManifestEntry.Type.DIRECTORY;
         sourceIsMounted = folder && isMounted(PathBytes.of(source));
@@ -175,7 +176,7 @@ final class TreeReader implements PieceWriter.Source {
 
     private int openSource(byte[] folder, int flags) throws IOException {
         try {
-            return moment.open(folder, flags);
+            return view.open(folder, flags);
         } catch (Posix.Failure e) {
             throw new JobFailed(
                     "Source "
@@ -242,7 +243,7 @@ final class TreeReader implements PieceWriter.Source {
 
     /** Gives a folder an entry. False when that is more than a plain one, and left out for lack of memory. */
     private boolean add(SourceFolder folder, ManifestEntry entry) {
-        long more = FolderMemory.beyondPlain(entry);
+        long more = FolderHeapBudget.beyondPlain(entry);
         if (more > 0) {
             if (!memory.hasRoom(folder)) {
                 monitor.leaveOut(
@@ -262,17 +263,17 @@ final class TreeReader implements PieceWriter.Source {
     }
 
     /** One of the threads that read the tree, with what it needs for itself. */
-    private final class Worker implements ReadQueue.Worker {
-        private final OpenFolders open = new OpenFolders(sourceFolder, moment);
+    private final class Worker implements ReadWorkQueue.Worker {
+        private final FolderHandles open = new FolderHandles(sourceFolder, view);
         private final PieceWriter.Lane lane;
         private final PartPieces parts;
-        private final ContentReader reader;
-        private final Bundle bundle = new Bundle();
+        private final FileContentReader reader;
+        private final SmallFileBundler bundle = new SmallFileBundler();
 
         Worker(PieceWriter writer) {
             this.lane = writer.newLane();
             this.parts = writer.parts();
-            this.reader = new ContentReader(pass, open, lane, parts);
+            this.reader = new FileContentReader(pass, open, lane, parts);
         }
 
         void close() {
@@ -320,7 +321,7 @@ final class TreeReader implements PieceWriter.Source {
                 monitor.warning(path, "this source is an empty folder: is it not mounted?");
             }
             if (!found.isEmpty() && sources.wants(path)) {
-                moment.entered(folder, path, monitor);
+                view.entered(folder, path, monitor);
             }
             SourceFolder above = folder.parent;
             boolean mounted =
@@ -344,13 +345,13 @@ final class TreeReader implements PieceWriter.Source {
             }
             if (sources.wants(path)) {
                 found =
-                        StoreFolders.withoutStore(
+                        ChunkStoreExclusion.withoutStore(
                                 pass, open, path, found, above == null || sources.leadsTo(path));
             }
-            folder.bytes = Slices.memory(found);
+            folder.bytes = LargeFolderSlicer.memory(found);
             long held = entryBytes.addAndGet(folder.bytes);
             if (found.size() > hook.folderNames() && held < mostEntryBytes / 4 * 3) {
-                Slices.of(found, hook.folderNames())
+                LargeFolderSlicer.of(found, hook.folderNames())
                         .reversed()
                         .forEach(s -> queue.offer(folder.cut(s)));
                 found = List.of();
@@ -359,7 +360,7 @@ final class TreeReader implements PieceWriter.Source {
         }
 
         private boolean fits(SourceFolder folder, byte[] name) {
-            memory.add(folder, Slices.NAME_BYTES + name.length);
+            memory.add(folder, LargeFolderSlicer.NAME_BYTES + name.length);
             return memory.hasRoom(folder);
         }
 
@@ -412,7 +413,7 @@ final class TreeReader implements PieceWriter.Source {
             if (!sources.wants(relative) && !sources.leadsTo(relative)) {
                 return;
             }
-            if (Leftovers.isOne(name)) {
+            if (PartialFileCleanup.isOne(name)) {
                 monitor.warning(
                         relative,
                         "left out: a restore into this folder was interrupted, or still goes on, and"
@@ -430,8 +431,8 @@ final class TreeReader implements PieceWriter.Source {
             }
             try {
                 FileScanner.Stat stat =
-                        moment.stat(relative, folder.stat, scanner.stat(open(path), name));
-                if (Snapshots.isTheirFolder(name, stat)) {
+                        view.stat(relative, folder.stat, scanner.stat(open(path), name));
+                if (SnapshotManager.isTheirFolder(name, stat)) {
                     monitor.info(relative, "left out: agents keep their snapshots here");
                     return;
                 }
@@ -528,10 +529,10 @@ final class TreeReader implements PieceWriter.Source {
                 FileScanner.Stat stat,
                 Map<FileCache.Name, FileCache.Known> known) {
             FileCache.Known before = known.isEmpty() ? null : known.get(new FileCache.Name(name));
-            UnreadFile file =
-                    new UnreadFile(
+            FileReadTask file =
+                    new FileReadTask(
                             folder, name, stat, stat.links() > 1 ? inodes.of(stat) : null, before);
-            if (!Bundle.takes(stat)) {
+            if (!SmallFileBundler.takes(stat)) {
                 keepOrRead(List.of(file));
                 return;
             }
@@ -542,9 +543,9 @@ final class TreeReader implements PieceWriter.Source {
         }
 
         /** Takes one file, or a bundle: from the cache if none of its files has changed, come or gone. */
-        private void keepOrRead(List<UnreadFile> files) {
+        private void keepOrRead(List<FileReadTask> files) {
             List<FileCache.Known> unchanged = new ArrayList<>(files.size());
-            for (UnreadFile file : files) {
+            for (FileReadTask file : files) {
                 FileCache.Known before = file.before();
                 if (before != null && spec.incremental() && isUnchanged(file.stat(), before)) {
                     unchanged.add(before);
@@ -555,15 +556,15 @@ final class TreeReader implements PieceWriter.Source {
             if (files.isEmpty()) {
                 return;
             }
-            if (unchanged.size() < files.size() || !Bundle.isWhole(unchanged)) {
+            if (unchanged.size() < files.size() || !SmallFileBundler.isWhole(unchanged)) {
                 files.getFirst().folder().pending.addAndGet(files.size());
                 queue.offer(files);
                 return;
             }
             for (int i = 0; i < files.size(); i++) {
-                UnreadFile file = files.get(i);
+                FileReadTask file = files.get(i);
                 FileContent content = FileContent.of(file.stat(), unchanged.get(i));
-                Inode inode = file.inode();
+                HardLinkedFile inode = file.inode();
                 if (inode == null || inode.offer(content)) {
                     sourceBytes.add(content.size());
                 }
@@ -582,7 +583,7 @@ final class TreeReader implements PieceWriter.Source {
         }
 
         @Override
-        public void unread(List<UnreadFile> files) throws IOException {
+        public void unread(List<FileReadTask> files) throws IOException {
             if (files.size() == 1) {
                 unread(files.getFirst());
                 return;
@@ -594,8 +595,8 @@ final class TreeReader implements PieceWriter.Source {
             }
         }
 
-        private void unread(UnreadFile task) throws IOException {
-            Inode inode = task.inode();
+        private void unread(FileReadTask task) throws IOException {
+            HardLinkedFile inode = task.inode();
             FileContent content = null;
             if (inode != null) {
                 boolean[] waits = {false};
@@ -614,7 +615,7 @@ final class TreeReader implements PieceWriter.Source {
             }
             known(task, content);
             if (inode != null) {
-                for (UnreadFile other : inode.release()) {
+                for (FileReadTask other : inode.release()) {
                     if (content != null) {
                         known(other, content);
                     } else {
@@ -624,7 +625,7 @@ final class TreeReader implements PieceWriter.Source {
             }
         }
 
-        private void known(UnreadFile task, @Nullable FileContent content) throws IOException {
+        private void known(FileReadTask task, @Nullable FileContent content) throws IOException {
             if (content != null) {
                 file(task, content);
                 parts.entered(content.chunks());
@@ -632,12 +633,13 @@ final class TreeReader implements PieceWriter.Source {
             completed(task.folder());
         }
 
-        private void file(UnreadFile file, FileContent content) {
-            Inode inode = file.inode();
+        private void file(FileReadTask file, FileContent content) {
+            HardLinkedFile inode = file.inode();
             if (inode != null) {
                 inodes.weigh(
                         inode,
-                        FolderMemory.ofContent(content.chunks().size(), content.holes().size()));
+                        FolderHeapBudget.ofContent(
+                                content.chunks().size(), content.holes().size()));
             }
             file(
                     file.folder(),
@@ -734,7 +736,7 @@ final class TreeReader implements PieceWriter.Source {
                 // It may not be read, or it vanished, which was told.
             }
             FileAttributes attributes =
-                    above == null || moment.isJoint(path)
+                    above == null || view.isJoint(path)
                             ? attributes(folder, TOP, folder.stat, flags, bare)
                             : attributes(above, name, folder.stat, flags, bare);
             return ManifestEntry.directory(name, attributes, node);

@@ -18,7 +18,7 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Walks the manifest of a piece from the top, and builds its tree in a restore's target. The walk makes folders and
- * special files itself, gives plain files to a {@link WriteQueue}, and further names to {@link HardLinks}. Folders get
+ * special files itself, gives plain files to a {@link RestoreWriteQueue}, and further names to {@link HardLinkRestorer}. Folders get
  * their attributes last, deepest first. Used once, by one thread.
  */
 final class TreeWriter {
@@ -27,18 +27,18 @@ final class TreeWriter {
     private final RestoreState state;
     private final RestoreJob.Spec spec;
     private final JobMonitor monitor;
-    private final Owners owners;
+    private final OwnerMapper owners;
     private final ContentComparer content;
     private final AttributeWriter attributes;
-    private final FlagWriter flags;
-    private final WriteQueue queue;
-    private final HardLinks links;
+    private final FileFlagWriter flags;
+    private final RestoreWriteQueue queue;
+    private final HardLinkRestorer links;
     private final PieceReader piece;
     private final int target;
     private final TargetFolders folders;
-    private final Include include;
-    private final FirstNames firstNames = new FirstNames();
-    private final SourcePlaces places;
+    private final IncludeFilter include;
+    private final HardLinkIndex firstNames = new HardLinkIndex();
+    private final SourceAncestorPaths places;
 
     /** Whether the target itself stays as it is. */
     private final boolean keepsTop;
@@ -47,7 +47,7 @@ final class TreeWriter {
     private final boolean keepsFolders;
 
     private final List<Made> complete = new ArrayList<>();
-    private Privileged privileged = Privileged.NONE;
+    private PrivilegedFileCounts privileged = PrivilegedFileCounts.NONE;
     private long waiting;
     private long completeKilobytes;
 
@@ -90,18 +90,19 @@ final class TreeWriter {
             PieceReader piece,
             int target,
             boolean blank,
-            Include include) {
+            IncludeFilter include) {
         this.state = state;
         this.spec = state.spec();
         this.monitor = state.monitor();
-        this.owners = new Owners(spec.numericOwners(), monitor);
+        this.owners = new OwnerMapper(spec.numericOwners(), monitor);
         this.attributes = new AttributeWriter(monitor, owners, spec.unprivileged());
-        this.flags = new FlagWriter(state);
+        this.flags = new FileFlagWriter(state);
         this.queue =
-                new WriteQueue(
-                        state, () -> new ContentWriter(state, storage, target, attributes, flags));
-        this.places = SourcePlaces.of(piece.header().record(), spec);
-        this.links = new HardLinks(state, target, firstNames, places);
+                new RestoreWriteQueue(
+                        state,
+                        () -> new FileContentWriter(state, storage, target, attributes, flags));
+        this.places = SourceAncestorPaths.of(piece.header().record(), spec);
+        this.links = new HardLinkRestorer(state, target, firstNames, places);
         this.keepsFolders =
                 spec.overwrite() == Overwrite.NEVER || spec.overwrite() == Overwrite.OLDER;
         this.keepsTop =
@@ -121,7 +122,7 @@ final class TreeWriter {
      *
      * @return what of it gives rights
      */
-    Privileged run(ManifestEntry top) throws IOException {
+    PrivilegedFileCounts run(ManifestEntry top) throws IOException {
         queue.startWorkers();
         try (folders;
                 content) {
@@ -255,7 +256,7 @@ final class TreeWriter {
 
     private void sweep(byte[] path) {
         try {
-            Leftovers.remove(folders.open(path), path);
+            PartialFileCleanup.remove(folders.open(path), path);
         } catch (Posix.Failure e) {
             // Somebody has moved the folder: each thing that is to be in it says so.
         }
@@ -325,7 +326,7 @@ final class TreeWriter {
         state.unsynced().add(at, entry);
         try {
             if (spec.overwrite() != Overwrite.REFUSE
-                    && Existing.stays(
+                    && OverwriteCheck.stays(
                             spec.overwrite(), entry, at, folders, firstNames, owners, content)) {
                 monitor.countUnchanged();
                 return;
@@ -340,7 +341,7 @@ final class TreeWriter {
         }
         privileged = privileged.with(entry);
         if (entry.type() == ManifestEntry.Type.FILE) {
-            queue.gather(new FileTask(at, entry));
+            queue.gather(new FileRestoreTask(at, entry));
         } else {
             special(at.bytes(), entry);
         }

@@ -9,7 +9,7 @@ import io.holdfast.agent.proto.v1.Outcome;
 import io.holdfast.standard.Identifier;
 import io.holdfast.standard.Identifier.Param;
 import io.holdfast.standard.Source;
-import io.holdfast.transport.wire.Errors;
+import io.holdfast.transport.wire.RpcErrors;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -20,7 +20,7 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A method for files that also reaches those on a {@link Volume}. Any other identifier goes to the plain method unchanged.
+ * A method for files that also reaches those on a {@link MountableVolume}. Any other identifier goes to the plain method unchanged.
  *
  * <table>
  * <caption>What names a volume</caption>
@@ -62,7 +62,7 @@ public final class VolumeMethod implements Method {
     /** Undoes, in the background, what an agent that was killed has left of its volumes. */
     public static void clearLeftovers(Path home) {
         if (Files.exists(home.resolve("volumes"))) {
-            Thread.ofVirtual().name("volumes").start(() -> Volume.clearLeftovers(home));
+            Thread.ofVirtual().name("volumes").start(() -> MountableVolume.clearLeftovers(home));
         }
     }
 
@@ -108,9 +108,9 @@ public final class VolumeMethod implements Method {
             return plain.target(restore);
         }
         return (storage, monitor) -> {
-            Volume volume = Volume.named(home, name);
+            MountableVolume volume = MountableVolume.named(home, name);
             Identifier output = mounted(restore.output(), volume, files.targetParameters());
-            try (Volume.Turn turn = volume.take(monitor)) {
+            try (MountableVolume.Lease turn = volume.take(monitor)) {
                 turn.mount(!restore.order().getDryRun());
                 return files.target(
                                 new Restore(
@@ -150,7 +150,7 @@ public final class VolumeMethod implements Method {
         if (!known
                 || !location.matches(snaps() ? "(/[\\w.@+-]+)+" : "/[^\\x00]*")
                 || (location + "/").contains("/../")) {
-            throw Errors.refused(
+            throw RpcErrors.refused(
                     "Refused " + identifier + ": it names no folder of a volume",
                     "Write READ:device:NAME?/FOLDER, READ:IP:HOST?/FOLDER or READ:snap,HOST,DISK?/FOLDER");
         }
@@ -165,7 +165,8 @@ public final class VolumeMethod implements Method {
     }
 
     /** The same files, where this agent has them while the volume is mounted. */
-    private static Identifier mounted(Identifier identifier, Volume volume, Parameters ofFiles) {
+    private static Identifier mounted(
+            Identifier identifier, MountableVolume volume, Parameters ofFiles) {
         return new Identifier(
                 identifier.endpoint(),
                 identifier.method(),
@@ -192,8 +193,8 @@ public final class VolumeMethod implements Method {
     private final class Reading implements FromSnapshot {
         private final String name;
         private final Backup backup;
-        private @Nullable Volume volume;
-        private Volume.@Nullable Turn turn;
+        private @Nullable MountableVolume volume;
+        private MountableVolume.@Nullable Lease turn;
 
         Reading(String name, Backup backup) {
             this.name = name;
@@ -202,7 +203,7 @@ public final class VolumeMethod implements Method {
 
         @Override
         public void take(JobMonitor monitor) throws IOException {
-            volume = Volume.named(home, name);
+            volume = MountableVolume.named(home, name);
             turn = volume.take(monitor);
             if (snaps()) {
                 turn.snap(backup.input().location());

@@ -6,11 +6,11 @@
  * {@link io.holdfast.agent.piece.PieceWriter}; whoever finishes the last entry of a directory
  * writes its manifest node. {@link io.holdfast.agent.files.FileCache} remembers what did not change.
  * A restore ({@link io.holdfast.agent.files.RestoreJob}) walks the manifest from the top, and never
- * leaves its target. Both take every step from an open folder ({@code OpenFolders}) and follow no
+ * leaves its target. Both take every step from an open folder ({@code FolderHandles}) and follow no
  * symlink; what a restore makes, it makes where nobody else can reach it ({@code TargetFolders}).
  *
- * <p>{@link io.holdfast.agent.files.SnapMethod} makes the same backup from snapshots of btrfs:
- * {@code MomentTaker} takes them, a {@code Moment} leads the walk through them, and {@code Snapshots}
+ * <p>{@link io.holdfast.agent.files.SnapshotMethod} makes the same backup from snapshots of btrfs:
+ * {@code SnapshotViewBuilder} takes them, a {@code SnapshotView} leads the walk through them, and {@code SnapshotManager}
  * knows where they lie, and removes them.
  *
  * <p>Names are bytes here, as in the file system. {@link io.holdfast.agent.files.PathBytes} carries

@@ -35,7 +35,7 @@ class BackupJobTest {
 
     @TempDir Path dir;
     Path source;
-    Jobs jobs;
+    TestJobs jobs;
 
     @BeforeEach
     void tree() throws Exception {
@@ -45,7 +45,7 @@ class BackupJobTest {
         Files.writeString(source.resolve("b"), "b");
         Files.writeString(source.resolve("below/c"), "c");
         Files.write(source.resolve("large"), TestTree.random(9, 3 << 20));
-        jobs = new Jobs(Files.createDirectories(dir.resolve("cache")));
+        jobs = new TestJobs(Files.createDirectories(dir.resolve("cache")));
     }
 
     @Test
@@ -361,7 +361,7 @@ class BackupJobTest {
         jobs.restore(next.pieceHeader(), dir.resolve("target"), false);
         assertThat(TreeDigest.of(dir.resolve("target"))).isEqualTo(TreeDigest.of(source));
 
-        Jobs fresh = new Jobs(Files.createDirectories(dir.resolve("fresh")));
+        TestJobs fresh = new TestJobs(Files.createDirectories(dir.resolve("fresh")));
         fresh.backup(source, false, BackupJob.Hook.NONE);
         assertThat(resumed).isLessThan(fresh.storage.puts);
     }
@@ -431,7 +431,8 @@ class BackupJobTest {
     @Test
     void manySmallFilesCostFewRoundTrips() throws Exception {
         for (int i = 0; i < 2_000; i++) {
-            Files.writeString(source.resolve("small" + i), " ".repeat(Bundle.FILE_BYTES) + i);
+            Files.writeString(
+                    source.resolve("small" + i), " ".repeat(SmallFileBundler.FILE_BYTES) + i);
         }
         jobs.backup(source, false, BackupJob.Hook.NONE);
         assertThat(jobs.storage.puts).isGreaterThan(2_000);
@@ -475,7 +476,7 @@ class BackupJobTest {
         jobs.storage.beforePut = monitor::cancel;
         assertThatThrownBy(() -> jobs.backupWith(monitor, source, false, BackupJob.Hook.NONE))
                 .isInstanceOf(CancellationException.class);
-        for (ChunkStore.Tailed piece : jobs.storage.store.pieces()) {
+        for (ChunkStore.TailEntry piece : jobs.storage.store.pieces()) {
             assertThat(PieceHeader.parse(jobs.storage.store.read(piece.id())).part()).isTrue();
         }
     }

@@ -59,7 +59,8 @@ class FileCacheTest {
                 seed % 2 == 0,
                 List.of(new Hole(seed, 9)),
                 content,
-                new Bundle.Place(seed, Bundle.MOST_FILES * Bundle.FILE_BYTES));
+                new SmallFileBundler.Place(
+                        seed, SmallFileBundler.MOST_FILES * SmallFileBundler.FILE_BYTES));
     }
 
     private Path write() throws IOException {
@@ -115,7 +116,7 @@ class FileCacheTest {
             assertThat(a.digest()).isZero();
             assertThat(a.bare()).as("its ACLs are looked for again").isFalse();
             assertThat(a.content()).hasSize(1);
-            assertThat(a.place()).isEqualTo(Bundle.Place.NONE);
+            assertThat(a.place()).isEqualTo(SmallFileBundler.Place.NONE);
         }
     }
 

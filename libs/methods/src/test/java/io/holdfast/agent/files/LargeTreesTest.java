@@ -23,7 +23,7 @@ class LargeTreesTest {
     private static final int FILES = 600;
 
     @TempDir Path dir;
-    private Jobs jobs;
+    private TestJobs jobs;
     private Path source;
     private final List<Path> read = new CopyOnWriteArrayList<>();
 
@@ -48,7 +48,7 @@ class LargeTreesTest {
 
     @BeforeEach
     void begin() throws IOException {
-        jobs = new Jobs(Files.createDirectory(dir.resolve("cache")));
+        jobs = new TestJobs(Files.createDirectory(dir.resolve("cache")));
         source = Files.createDirectory(dir.resolve("source"));
     }
 

@@ -37,13 +37,13 @@ class LinuxAttributesTest {
     private static final int NOBODY = 65534;
 
     @TempDir Path dir;
-    Jobs jobs;
+    TestJobs jobs;
     Path source;
     Path target;
 
     @BeforeEach
     void start() throws Exception {
-        jobs = new Jobs(Files.createDirectories(dir.resolve("cache")));
+        jobs = new TestJobs(Files.createDirectories(dir.resolve("cache")));
         source = Files.createDirectories(dir.resolve("source"));
         target = dir.resolve("target");
     }
@@ -74,7 +74,7 @@ class LinuxAttributesTest {
 
     private List<String> problems(BackupJob.Result backup) throws Exception {
         List<String> problems = new ArrayList<>();
-        new RestoredCheck(
+        new RestoreVerifier(
                         jobs.keys,
                         jobs.storage,
                         new JobMonitor((level, path, text) -> {}),

@@ -18,13 +18,13 @@ class OmissionsTest {
     @TempDir Path dir;
     private Path source;
     private Path file;
-    private Jobs jobs;
+    private TestJobs jobs;
 
     @BeforeEach
     void tree() throws IOException {
         source = Files.createDirectory(dir.resolve("source"));
         file = Files.writeString(source.resolve("file"), "content");
-        jobs = new Jobs(Files.createDirectory(dir.resolve("cache")));
+        jobs = new TestJobs(Files.createDirectory(dir.resolve("cache")));
     }
 
     private BackupJob.Result backup() throws Exception {

@@ -22,7 +22,7 @@ class OverwriteTest {
     private static final Instant THEN = Instant.parse("2026-05-01T10:00:00Z");
 
     @TempDir Path dir;
-    private Jobs jobs;
+    private TestJobs jobs;
     private Path target;
     private ChunkId piece;
 
@@ -34,7 +34,7 @@ class OverwriteTest {
 
     @BeforeEach
     void backUp() throws Exception {
-        jobs = new Jobs(Files.createDirectory(dir.resolve("cache")));
+        jobs = new TestJobs(Files.createDirectory(dir.resolve("cache")));
         target = dir.resolve("target");
         Path source = dir.resolve("source");
         for (String name : new String[] {"newer", "older", "same", "gone"}) {
@@ -145,11 +145,11 @@ class OverwriteTest {
         Files.writeString(old.resolve(".holdfast-" + UUID.randomUUID() + "-8"), "half");
         Path mine = in.resolve(".holdfast-notes");
         Files.writeString(mine, "of a user");
-        int folder = TargetFolders.openTarget(PathBytes.of(in), false, new TargetRoute());
+        int folder = TargetFolders.openTarget(PathBytes.of(in), false, new TargetPathTrace());
         try {
-            Leftovers.remove(folder, new byte[0], Instant.now().minusSeconds(60), true);
+            PartialFileCleanup.remove(folder, new byte[0], Instant.now().minusSeconds(60), true);
             assertThat(old).as("it may be another restore's").exists();
-            Leftovers.remove(folder, new byte[0], Instant.now().plusSeconds(60), true);
+            PartialFileCleanup.remove(folder, new byte[0], Instant.now().plusSeconds(60), true);
         } finally {
             Posix.close(folder);
         }

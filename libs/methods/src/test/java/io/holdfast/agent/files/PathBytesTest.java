@@ -2,7 +2,7 @@ package io.holdfast.agent.files;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.holdfast.common.PathText;
+import io.holdfast.common.PathEscaper;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -56,7 +56,7 @@ class PathBytesTest {
                 name[i] = signs[random.nextInt(signs.length)];
             }
             String shown = PathBytes.text(name);
-            assertThat(PathText.readings(shown).getFirst()).as(shown).isEqualTo(name);
+            assertThat(PathEscaper.readings(shown).getFirst()).as(shown).isEqualTo(name);
             assertThat(shown).doesNotContain("\n", "\ufffd");
         }
     }
@@ -66,7 +66,7 @@ class PathBytesTest {
         for (String name : new String[] {"dev-sd\\x2d1.swap", "a\\b", "\\n", "é", "漢", "💾", " "}) {
             byte[] bytes = name.getBytes(StandardCharsets.UTF_8);
             assertThat(PathBytes.text(bytes)).isEqualTo(name);
-            assertThat(PathText.readings(name)).containsExactly(bytes);
+            assertThat(PathEscaper.readings(name)).containsExactly(bytes);
         }
         assertThat(PathBytes.text("a\u202eb".getBytes(StandardCharsets.UTF_8)))
                 .isEqualTo("a\\xe2\\x80\\xaeb");

@@ -33,14 +33,14 @@ public final class PoolCostBenchmark {
         System.out.println(
                 "tree | files | stored bytes | of them manifests | ids that would be passed on | rounds of that");
         for (String tree : List.of(args).subList(1, args.length)) {
-            Jobs jobs = new Jobs(Path.of(args[0]));
+            TestJobs jobs = new TestJobs(Path.of(args[0]));
             BackupJob.Result made = jobs.backup(Path.of(tree), false, BackupJob.Hook.NONE);
             ChunkStore store = jobs.storage.store;
             long all = store.usage().frameBytes();
             long manifests =
                     store.inventory().stream()
                             .filter(frame -> frame.kind() != FrameKind.DATA)
-                            .mapToLong(ChunkStore.Tailed::frameBytes)
+                            .mapToLong(ChunkStore.TailEntry::frameBytes)
                             .sum();
             long passed = 0;
             int rounds = 0;

@@ -27,7 +27,7 @@ class RemountIT {
     @Test
     void itsFilesAreNotReadAgain() throws Exception {
         assumeTrue(Posix.isRoot(), "needs root");
-        Jobs jobs = new Jobs(Files.createDirectory(dir.resolve("cache")));
+        TestJobs jobs = new TestJobs(Files.createDirectory(dir.resolve("cache")));
         sh("mkdir tree source; seq 999 >tree/file; mkfs.ext4 -q -d tree a 4M; cp a b");
         try {
             String first = sh("mount -o loop a source; stat -c %d source");

@@ -6,20 +6,20 @@ import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 import com.google.protobuf.ByteString;
 import io.holdfast.agent.method.Method;
-import io.holdfast.agent.method.Methods;
+import io.holdfast.agent.method.MethodRegistry;
 import io.holdfast.agent.piece.JobFailed;
 import io.holdfast.agent.piece.JobMonitor;
 import io.holdfast.agent.piece.PieceReader;
 import io.holdfast.agent.proto.v1.RestoreOrder;
 import io.holdfast.agent.service.TestTree;
 import io.holdfast.chunk.ChunkId;
+import io.holdfast.chunk.ChunkSealer;
 import io.holdfast.chunk.FileAttributes;
 import io.holdfast.chunk.ManifestEntry;
 import io.holdfast.chunk.ManifestEntry.Hole;
 import io.holdfast.chunk.ManifestWriter;
 import io.holdfast.chunk.PieceHeader;
 import io.holdfast.chunk.Reference;
-import io.holdfast.chunk.Sealer;
 import io.holdfast.chunk.Timestamp;
 import io.holdfast.chunk.proto.v2.Directory;
 import io.holdfast.chunk.proto.v2.Entry;
@@ -52,13 +52,13 @@ import org.junit.jupiter.api.io.TempDir;
 @Tag("slow")
 class RestoreJobTest {
     @TempDir Path dir;
-    Jobs jobs;
+    TestJobs jobs;
     Path source;
     Path target;
 
     @BeforeEach
     void start() throws Exception {
-        jobs = new Jobs(Files.createDirectories(dir.resolve("cache")));
+        jobs = new TestJobs(Files.createDirectories(dir.resolve("cache")));
         source = Files.createDirectories(dir.resolve("source"));
         target = dir.resolve("target");
     }
@@ -140,7 +140,7 @@ class RestoreJobTest {
 
     /** A piece whose one file has a name that no honest writer gives. */
     private ChunkId evilPiece(String name) throws Exception {
-        try (Sealer sealer = new Sealer(jobs.keys)) {
+        try (ChunkSealer sealer = new ChunkSealer(jobs.keys)) {
             byte[] plain =
                     Node.newBuilder()
                             .setVersion(2)
@@ -162,7 +162,7 @@ class RestoreJobTest {
     void aFolderThatIsTooDeepIsLeftOutAndTheRestIsRestored() throws Exception {
         byte[] name = "d".repeat(200).getBytes(StandardCharsets.UTF_8);
         ChunkId piece;
-        try (Sealer sealer = new Sealer(jobs.keys)) {
+        try (ChunkSealer sealer = new ChunkSealer(jobs.keys)) {
             ManifestWriter writer =
                     new ManifestWriter((bytes, children) -> put(sealer, bytes, children));
             Reference down = writer.directory(List.of());
@@ -205,7 +205,7 @@ class RestoreJobTest {
         FileAttributes attributes =
                 new FileAttributes(0755, 0, 0, "", "", new Timestamp(0, 0), 0, huge);
         ChunkId piece;
-        try (Sealer sealer = new Sealer(jobs.keys)) {
+        try (ChunkSealer sealer = new ChunkSealer(jobs.keys)) {
             ManifestWriter writer =
                     new ManifestWriter((bytes, children) -> put(sealer, bytes, children));
             Reference empty = writer.directory(List.of());
@@ -228,7 +228,7 @@ class RestoreJobTest {
     void whatNoBoundCountsEndsTheJobBeforeTheHeapIsFull() throws Exception {
         int depth = (int) (Runtime.getRuntime().maxMemory() >> 20) + 1;
         ChunkId piece;
-        try (Sealer sealer = new Sealer(jobs.keys)) {
+        try (ChunkSealer sealer = new ChunkSealer(jobs.keys)) {
             ManifestWriter writer =
                     new ManifestWriter((bytes, children) -> put(sealer, bytes, children));
             Reference below = writer.directory(List.of());
@@ -268,7 +268,7 @@ class RestoreJobTest {
         long fitting = Runtime.getRuntime().maxMemory() / 4 >> 20;
         ManifestEntry last = ManifestEntry.file(new byte[] {'z'}, mode(0644), 0, 0, List.of());
         ChunkId piece;
-        try (Sealer sealer = new Sealer(jobs.keys)) {
+        try (ChunkSealer sealer = new ChunkSealer(jobs.keys)) {
             ManifestWriter writer =
                     new ManifestWriter((bytes, children) -> put(sealer, bytes, children));
             var end = new ManifestWriter.Slice(writer.directory(List.of(last)), 1, last.name());
@@ -287,7 +287,7 @@ class RestoreJobTest {
 
         Files.createDirectories(target.resolve("a/".repeat((int) fitting + 20)));
         List<String> problems = new ArrayList<>();
-        new RestoredCheck(jobs.keys, jobs.storage, new JobMonitor((_, _, _) -> {}), problems::add)
+        new RestoreVerifier(jobs.keys, jobs.storage, new JobMonitor((_, _, _) -> {}), problems::add)
                 .run(piece, target);
         assertThat(problems).anyMatch(problem -> problem.endsWith("take too much memory"));
     }
@@ -295,7 +295,7 @@ class RestoreJobTest {
     @Test
     void aDeepTreeIsComparedOnASmallStack() throws Exception {
         ChunkId piece;
-        try (Sealer sealer = new Sealer(jobs.keys)) {
+        try (ChunkSealer sealer = new ChunkSealer(jobs.keys)) {
             ManifestWriter writer =
                     new ManifestWriter((bytes, children) -> put(sealer, bytes, children));
             Reference down = writer.directory(List.of());
@@ -310,7 +310,7 @@ class RestoreJobTest {
         }
         List<String> problems = new ArrayList<>();
         var check =
-                new RestoredCheck(
+                new RestoreVerifier(
                         jobs.keys, jobs.storage, new JobMonitor((_, _, _) -> {}), problems::add);
         try {
             assertThat(jobs.restore(piece, target, false).errors()).isZero();
@@ -335,7 +335,7 @@ class RestoreJobTest {
                 new FileAttributes(0644, 0, 0, "", "", new Timestamp(0, 0), synchronous, huge);
         long many = Runtime.getRuntime().maxMemory() / (30L * FileAttributes.MAX_XATTR_BYTES) + 20;
         ChunkId piece;
-        try (Sealer sealer = new Sealer(jobs.keys)) {
+        try (ChunkSealer sealer = new ChunkSealer(jobs.keys)) {
             ManifestWriter writer =
                     new ManifestWriter((bytes, children) -> put(sealer, bytes, children));
             List<ManifestEntry> files = new ArrayList<>();
@@ -364,7 +364,7 @@ class RestoreJobTest {
     void oneFolderMayHoldManyNamesOfOneFile() throws Exception {
         int many = RestoreJob.SETTLE_AFTER + 1_000;
         ChunkId piece;
-        try (Sealer sealer = new Sealer(jobs.keys)) {
+        try (ChunkSealer sealer = new ChunkSealer(jobs.keys)) {
             ManifestWriter writer =
                     new ManifestWriter((bytes, children) -> put(sealer, bytes, children));
             ManifestEntry inside = part("inside", 0, List.of(), List.of(), 0);
@@ -389,7 +389,7 @@ class RestoreJobTest {
 
     /** A piece of few nodes that stands for 2^levels folders, each with a name of one file. */
     private ChunkId doubled(int levels) throws Exception {
-        try (Sealer sealer = new Sealer(jobs.keys)) {
+        try (ChunkSealer sealer = new ChunkSealer(jobs.keys)) {
             ManifestWriter writer =
                     new ManifestWriter((bytes, children) -> put(sealer, bytes, children));
             ManifestEntry file =
@@ -494,7 +494,7 @@ class RestoreJobTest {
         byte[] closed = "closed".getBytes(StandardCharsets.UTF_8);
         byte[] open = "open".getBytes(StandardCharsets.UTF_8);
         ChunkId piece;
-        try (Sealer sealer = new Sealer(jobs.keys)) {
+        try (ChunkSealer sealer = new ChunkSealer(jobs.keys)) {
             piece =
                     commit(
                             sealer,
@@ -521,10 +521,10 @@ class RestoreJobTest {
     @Test
     void ownersGoByNameAndElseByNumber() throws Exception {
         assumeTrue(Posix.isRoot(), "only root gives files away");
-        FileAttributes known = OwnersTest.owned("daemon", 4711, "bin", 4712);
-        FileAttributes unknown = OwnersTest.owned("no-such-user", 4713, "no-such-group", 4714);
+        FileAttributes known = OwnerMapperTest.owned("daemon", 4711, "bin", 4712);
+        FileAttributes unknown = OwnerMapperTest.owned("no-such-user", 4713, "no-such-group", 4714);
         ChunkId piece;
-        try (Sealer sealer = new Sealer(jobs.keys)) {
+        try (ChunkSealer sealer = new ChunkSealer(jobs.keys)) {
             ManifestWriter manifest =
                     new ManifestWriter((bytes, children) -> put(sealer, bytes, children));
             List<ManifestEntry> entries =
@@ -561,7 +561,7 @@ class RestoreJobTest {
                         piece,
                         header -> header.open(jobs.keys),
                         RestoreOrder.getDefaultInstance());
-        new Methods(new FilesMethod("test", jobs.cache, 1, Jobs.AHEAD), List.of())
+        new MethodRegistry(new FilesMethod("test", jobs.cache, 1, TestJobs.AHEAD), List.of())
                 .forTarget(numeric.output())
                 .target(numeric)
                 .run(jobs.storage, jobs.monitor);
@@ -574,7 +574,7 @@ class RestoreJobTest {
     }
 
     /** A piece of one folder. */
-    private ChunkId commit(Sealer sealer, Reference folder) throws Exception {
+    private ChunkId commit(ChunkSealer sealer, Reference folder) throws Exception {
         Reference root =
                 new ManifestWriter((bytes, children) -> put(sealer, bytes, children))
                         .root(ManifestEntry.directory(new byte[0], mode(0755), folder));
@@ -608,8 +608,8 @@ class RestoreJobTest {
     void smallFilesThatShareAChunkComeBack() throws Exception {
         byte[] together = "onetwo-and-a-holethree".getBytes(StandardCharsets.UTF_8);
         ChunkId piece;
-        try (Sealer sealer = new Sealer(jobs.keys)) {
-            Sealer.Sealed chunk = sealer.data(together, 0, together.length);
+        try (ChunkSealer sealer = new ChunkSealer(jobs.keys)) {
+            ChunkSealer.Sealed chunk = sealer.data(together, 0, together.length);
             jobs.storage.put(chunk.frame());
             List<Reference> content = List.of(chunk.reference());
             List<ManifestEntry> entries =
@@ -641,8 +641,9 @@ class RestoreJobTest {
                 name.getBytes(StandardCharsets.UTF_8), mode(0644), size, 0, holes, content, offset);
     }
 
-    private Reference put(Sealer sealer, byte[] plain, List<ChunkId> children) throws IOException {
-        Sealer.Sealed node = sealer.node(plain, children);
+    private Reference put(ChunkSealer sealer, byte[] plain, List<ChunkId> children)
+            throws IOException {
+        ChunkSealer.Sealed node = sealer.node(plain, children);
         jobs.storage.put(node.frame());
         return node.reference();
     }
@@ -673,7 +674,7 @@ class RestoreJobTest {
         Files.createDirectories(target.resolve("a/b"));
         Path outside = Files.createDirectories(dir.resolve("outside/b"));
         int fd = Posix.openat(Posix.AT_FDCWD, PathBytes.of(target), Posix.O_DIRECTORY, 0);
-        try (OpenFolders folders = new OpenFolders(fd)) {
+        try (FolderHandles folders = new FolderHandles(fd)) {
             folders.open(TargetFolders.utf8("a/b"));
             folders.open(new byte[0]);
             Files.move(target.resolve("a"), target.resolve("was-a"));
@@ -787,10 +788,10 @@ class RestoreJobTest {
     /** A few index nodes can list two billion chunks, and those that write nothing count against no limit. */
     @Test
     void chunksThatWriteNothingEndTheirFile() throws Exception {
-        try (Sealer sealer = new Sealer(jobs.keys)) {
+        try (ChunkSealer sealer = new ChunkSealer(jobs.keys)) {
             ManifestWriter manifest =
                     new ManifestWriter((bytes, children) -> put(sealer, bytes, children));
-            Sealer.Sealed empty = sealer.data(new byte[0], 0, 0);
+            ChunkSealer.Sealed empty = sealer.data(new byte[0], 0, 0);
             jobs.storage.put(empty.frame());
             Reference noData = manifest.directory(List.of());
             for (Reference chunk : List.of(empty.reference(), noData)) {

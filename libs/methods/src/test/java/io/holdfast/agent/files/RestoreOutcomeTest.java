@@ -25,13 +25,13 @@ import org.junit.jupiter.api.io.TempDir;
 class RestoreOutcomeTest {
     @TempDir Path dir;
     private final List<String> log = new CopyOnWriteArrayList<>();
-    private Jobs jobs;
+    private TestJobs jobs;
     private Path source;
 
     @BeforeEach
     void start() throws Exception {
         dir = dir.toRealPath();
-        jobs = new Jobs(Files.createDirectory(dir.resolve("cache")));
+        jobs = new TestJobs(Files.createDirectory(dir.resolve("cache")));
         source = Files.createDirectory(dir.resolve("source"));
         Files.writeString(source.resolve("plain"), "x");
     }
@@ -58,7 +58,7 @@ class RestoreOutcomeTest {
                         piece,
                         header -> header.open(jobs.keys),
                         order.build());
-        return new FilesMethod("test", jobs.cache, 1, Jobs.AHEAD)
+        return new FilesMethod("test", jobs.cache, 1, TestJobs.AHEAD)
                 .target(restore)
                 .run(jobs.storage, new JobMonitor((_, _, text) -> log.add(text)));
     }
@@ -103,7 +103,8 @@ class RestoreOutcomeTest {
         assertThat(Files.getAttribute(copy.resolve("team"), "unix:mode")).isEqualTo(042775);
         assertThatThrownBy(() ->
                         Posix.lgetxattr(
-                                PathBytes.of(copy.resolve("ping")), Privileged.CAPABILITIES))
+                                PathBytes.of(copy.resolve("ping")),
+                                PrivilegedFileCounts.CAPABILITIES))
                 .isInstanceOf(Posix.Failure.class);
     }
 

@@ -16,13 +16,13 @@ import org.junit.jupiter.api.io.TempDir;
 @Tag("slow")
 class SourcesTest {
     @TempDir Path dir;
-    private Jobs jobs;
+    private TestJobs jobs;
     private Path source;
     private Path target;
 
     @BeforeEach
     void makeTree() throws Exception {
-        jobs = new Jobs(Files.createDirectory(dir.resolve("cache")));
+        jobs = new TestJobs(Files.createDirectory(dir.resolve("cache")));
         source = dir.resolve("source");
         target = dir.resolve("target");
         for (String file : List.of("etc/hosts", "home/ada/a", "home/bob/b", "homes/c", "top")) {
@@ -92,7 +92,7 @@ class SourcesTest {
         byte[] name = "n".repeat(250).getBytes(StandardCharsets.US_ASCII);
         int top =
                 TargetFolders.openTarget(
-                        PathBytes.of(source.resolve("etc")), false, new TargetRoute());
+                        PathBytes.of(source.resolve("etc")), false, new TargetPathTrace());
         int at = top;
         for (int i = 0; i < RestoreJob.MAX_DEPTH; i++) {
             Posix.mkdirat(at, name, 0700);

@@ -31,7 +31,7 @@ class XfsHolesTest {
                 file.write(1);
             }
         }
-        Jobs jobs = new Jobs(Files.createDirectory(dir.resolve("cache")));
+        TestJobs jobs = new TestJobs(Files.createDirectory(dir.resolve("cache")));
         BackupJob.Result backup = jobs.backup(source, false, BackupJob.Hook.NONE);
         assumeTrue(
                 sh("mkdir xfs; truncate -s 1G image; mkfs.xfs -q image; mount -o loop image xfs")
@@ -39,10 +39,11 @@ class XfsHolesTest {
                 "needs root, loop devices and XFS");
         try {
             Path disk = dir.resolve("xfs");
-            long before = Spare.at(disk).bytes();
+            long before = RestoreSpaceBudget.at(disk).bytes();
             assertThat(jobs.restore(backup.pieceHeader(), disk.resolve("out"), false).errors())
                     .isZero();
-            assertThat(before - Spare.at(disk).bytes()).isBetween(4_000_000L, 8_000_000L);
+            assertThat(before - RestoreSpaceBudget.at(disk).bytes())
+                    .isBetween(4_000_000L, 8_000_000L);
             assertThat(Files.mismatch(source.resolve("comb"), disk.resolve("out/comb")))
                     .isNegative();
         } finally {

@@ -1,7 +1,7 @@
 package io.holdfast.agent.piece;
 
 import io.holdfast.chunk.ChunkId;
-import io.holdfast.chunk.ClientView;
+import io.holdfast.chunk.ClientFrameScope;
 import io.holdfast.chunk.memory.MemoryChunkStore;
 import io.holdfast.storage.client.FrameSink;
 import java.io.IOException;
@@ -23,7 +23,8 @@ public final class FakeStorage implements JobStorage {
     public Runnable beforePut = () -> {};
     public Runnable beforeDurable = () -> {};
     private UUID client = UUID.randomUUID();
-    private ClientView view = new ClientView(store.frames(client), List.of(), Optional.empty());
+    private ClientFrameScope view =
+            new ClientFrameScope(store.frames(client), List.of(), Optional.empty());
     public Step beforeRead = () -> {};
 
     /** Something that a test does. */
@@ -39,7 +40,7 @@ public final class FakeStorage implements JobStorage {
     /** A new session of a client. */
     public synchronized FakeStorage begin(UUID of) {
         client = of;
-        view = new ClientView(store.frames(UUID.randomUUID()), List.of(), Optional.empty());
+        view = new ClientFrameScope(store.frames(UUID.randomUUID()), List.of(), Optional.empty());
         return this;
     }
 

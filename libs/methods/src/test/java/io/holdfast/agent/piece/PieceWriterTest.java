@@ -36,7 +36,7 @@ class PieceWriterTest {
             byte[] dump = TestTree.random(size, size);
             var piece = (PieceWriter.Committed) write(new ByteArrayInputStream(dump));
             assertThat(piece.bytes()).isEqualTo(size);
-            assertThat(Dump.read(storage, header -> header.open(keys), piece.header()))
+            assertThat(StreamSource.read(storage, header -> header.open(keys), piece.header()))
                     .isEqualTo(dump);
         }
     }
@@ -62,7 +62,7 @@ class PieceWriterTest {
 
         assertThat(storage.begin(client).knows(noted)).hasSize(1);
         JobMonitor again = new JobMonitor((level, path, text) -> {});
-        assertThat(writer(again).write(new Dump(endingWith(size, () -> {}))))
+        assertThat(writer(again).write(new StreamSource(endingWith(size, () -> {}))))
                 .isInstanceOf(PieceWriter.Committed.class);
         assertThat(again.bytesRead()).isEqualTo(size);
         assertThat(again.progress().getBytesNew()).isLessThan(size);
@@ -94,7 +94,7 @@ class PieceWriterTest {
     }
 
     private PieceWriter.Result write(InputStream in) throws IOException {
-        return writer(monitor).write(new Dump(in));
+        return writer(monitor).write(new StreamSource(in));
     }
 
     private PieceWriter writer(JobMonitor with) {

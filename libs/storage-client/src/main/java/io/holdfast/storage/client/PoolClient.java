@@ -11,7 +11,7 @@ import io.holdfast.chunk.Frame;
 import io.holdfast.chunk.LogPosition;
 import io.holdfast.standard.PoolMap;
 import io.holdfast.transport.wire.RemoteException;
-import io.holdfast.transport.wire.Wire;
+import io.holdfast.transport.wire.WireCodec;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -35,7 +35,7 @@ import org.slf4j.LoggerFactory;
  * does not answer is left out for the rest of the session, and others stand in: what was sent to it, a commit names as
  * missing.
  */
-public final class PoolClient implements Storage {
+public final class PoolClient implements StorageTarget {
     private static final Logger log = LoggerFactory.getLogger(PoolClient.class);
 
     private static final int PROOFS_AT_ONCE = 4;
@@ -73,10 +73,10 @@ public final class PoolClient implements Storage {
             UUID job, String identifier, OpenSessionRequest.Purpose purpose, Ticket ticket)
             throws RemoteException {
         String text = map.print();
-        Answers<StorageSession> opened =
-                Answers.of(
+        PoolResponses<StorageSession> opened =
+                PoolResponses.of(
                                 map.nodes(),
-                                Answers.PROMPT,
+                                PoolResponses.PROMPT,
                                 node ->
                                         member(node)
                                                 .openSession(
@@ -107,10 +107,10 @@ public final class PoolClient implements Storage {
     public BitSet know(StorageSession session, List<ChunkId> pieces) throws RemoteException {
         PoolSession pool = pool(session);
         while (true) {
-            Answers<BitSet> known =
-                    Answers.of(
+            PoolResponses<BitSet> known =
+                    PoolResponses.of(
                             pool.present(),
-                            Answers.PATIENT,
+                            PoolResponses.PATIENT,
                             node -> member(node).know(pool.at(node), pieces, pool.absent()));
             if (pool.hasAll(known)) {
                 BitSet all = new BitSet();
@@ -156,10 +156,10 @@ public final class PoolClient implements Storage {
             BitSet missing,
             BitSet shared)
             throws RemoteException {
-        Answers<Had> answers =
-                Answers.of(
+        PoolResponses<Had> answers =
+                PoolResponses.of(
                         places.keySet(),
-                        Answers.PATIENT,
+                        PoolResponses.PATIENT,
                         node -> {
                             BitSet kinds = new BitSet();
                             List<ChunkId> own =
@@ -180,7 +180,7 @@ public final class PoolClient implements Storage {
     @Override
     public StorageClient.PutStream put(StorageSession session) {
         PoolSession pool = pool(session);
-        return new PoolPut(pool, node -> member(node).put(pool.at(node)));
+        return new PoolUpload(pool, node -> member(node).put(pool.at(node)));
     }
 
     @Override
@@ -206,7 +206,7 @@ public final class PoolClient implements Storage {
                     CommitPieceRequest.newBuilder()
                             .setFrame(ByteString.copyFrom(frame))
                             .setProveOnly(proveOnly);
-            present.forEach(node -> request.putMembers(node, Wire.bytes(pool.at(node).id())));
+            present.forEach(node -> request.putMembers(node, WireCodec.bytes(pool.at(node).id())));
             CommitPieceReply reply;
             try {
                 reply = member(first).commit(pool.at(first), request);
@@ -246,7 +246,7 @@ public final class PoolClient implements Storage {
         PoolSession pool = sessions.remove(session);
         if (pool != null) {
             var _ =
-                    Answers.of(
+                    PoolResponses.of(
                                     pool.opened(),
                                     Duration.ofSeconds(2),
                                     node -> {
@@ -287,10 +287,10 @@ public final class PoolClient implements Storage {
                     IntStream.range(from, Math.min(pieces.size(), from + PROOFS_AT_ONCE))
                             .mapToObj(Integer::toString)
                             .toList();
-            Answers<Boolean> held =
-                    Answers.of(
+            PoolResponses<Boolean> held =
+                    PoolResponses.of(
                                     places,
-                                    Answers.PATIENT,
+                                    PoolResponses.PATIENT,
                                     place -> holds(operation, pieces.get(Integer.parseInt(place))))
                             .requireOne();
             // One that is not known to be there is asked for again.
@@ -303,7 +303,7 @@ public final class PoolClient implements Storage {
     /** No member keeps a piece before all have proved their shares, so one that has it is enough. */
     @Override
     public Optional<StoredPiece> piece(ChunkId header) throws RemoteException {
-        Answers<Optional<StoredPiece>> answers = ask(header);
+        PoolResponses<Optional<StoredPiece>> answers = ask(header);
         Optional<StoredPiece> found =
                 answers.given().values().stream().flatMap(Optional::stream).findFirst();
         if (found.isEmpty() && !answers.failed().isEmpty()) {
@@ -312,8 +312,9 @@ public final class PoolClient implements Storage {
         return found;
     }
 
-    private Answers<Optional<StoredPiece>> ask(ChunkId header) throws RemoteException {
-        return Answers.of(map.nodes(), Answers.PROMPT, node -> member(node).piece(header))
+    private PoolResponses<Optional<StoredPiece>> ask(ChunkId header) throws RemoteException {
+        return PoolResponses.of(
+                        map.nodes(), PoolResponses.PROMPT, node -> member(node).piece(header))
                 .requireOne();
     }
 
@@ -321,7 +322,7 @@ public final class PoolClient implements Storage {
     @Override
     public StoreStatus status() throws RemoteException {
         Collection<StoreStatus> all =
-                Answers.of(map.nodes(), Answers.PROMPT, node -> member(node).status())
+                PoolResponses.of(map.nodes(), PoolResponses.PROMPT, node -> member(node).status())
                         .requireOne()
                         .given()
                         .values();

@@ -3,8 +3,8 @@ package io.holdfast.storage.client;
 import io.grpc.Context;
 import io.holdfast.agent.proto.v1.ErrorDetail;
 import io.holdfast.chunk.ChunkId;
-import io.holdfast.transport.wire.Errors;
 import io.holdfast.transport.wire.RemoteException;
+import io.holdfast.transport.wire.RpcErrors;
 import java.io.IOException;
 import java.io.InterruptedIOException;
 import java.util.ArrayList;
@@ -117,7 +117,7 @@ final class PoolRead {
     private static RemoteException failure(Throwable e) {
         return e instanceof RemoteException.Unavailable && e.getCause() == null
                 ? new RemoteException.Unknown(String.valueOf(e.getMessage()), e)
-                : Errors.of(e);
+                : RpcErrors.of(e);
     }
 
     private static boolean offer(BlockingQueue<Event> queue, Event event) {

@@ -84,7 +84,7 @@ public final class PoolSession {
     }
 
     /** Leaves out all who have failed. @return whether none has */
-    boolean hasAll(Answers<?> answers) throws RemoteException {
+    boolean hasAll(PoolResponses<?> answers) throws RemoteException {
         for (Map.Entry<String, RemoteException> failed : answers.failed().entrySet()) {
             leaveOut(failed.getKey(), failed.getValue());
         }

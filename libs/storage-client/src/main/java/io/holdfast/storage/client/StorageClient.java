@@ -34,9 +34,9 @@ import io.holdfast.chunk.LogPosition;
 import io.holdfast.chunk.PieceHeader;
 import io.holdfast.chunk.StoreException;
 import io.holdfast.standard.FormatException;
-import io.holdfast.transport.wire.Errors;
 import io.holdfast.transport.wire.RemoteException;
-import io.holdfast.transport.wire.Wire;
+import io.holdfast.transport.wire.RpcErrors;
+import io.holdfast.transport.wire.WireCodec;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.BitSet;
@@ -55,7 +55,7 @@ import java.util.function.Supplier;
  * threads; each carries a context of its own. An interrupted call leaves the thread's interrupt flag
  * set and throws a {@link RemoteException}.
  */
-public final class StorageClient implements Storage {
+public final class StorageClient implements StorageTarget {
 
     /** Ids in one Have. */
     public static final int MAX_HAVE_IDS = 4096;
@@ -85,7 +85,7 @@ public final class StorageClient implements Storage {
     /**
      * A client over a channel of {@code GrpcTls}, which stays the caller's.
      *
-     * @param contexts asked once for every call; see {@link Wire#contexts}
+     * @param contexts asked once for every call; see {@link WireCodec#contexts}
      */
     public StorageClient(Channel channel, Supplier<RequestContext> contexts, Options options) {
         this.channel = channel;
@@ -119,7 +119,7 @@ public final class StorageClient implements Storage {
                         StorageGrpc.getOpenSessionMethod(),
                         OpenSessionRequest.newBuilder()
                                 .setContext(contexts.get())
-                                .setJob(Wire.bytes(job))
+                                .setJob(WireCodec.bytes(job))
                                 .setIdentifier(identifier)
                                 .setPurpose(purpose)
                                 .setTicket(ticket)
@@ -128,8 +128,8 @@ public final class StorageClient implements Storage {
                         1);
         try {
             return new StorageSession(
-                    Wire.uuid(reply.getSession(), "session id"),
-                    Wire.uuid(reply.getStoreIncarnation(), "store incarnation"));
+                    WireCodec.uuid(reply.getSession(), "session id"),
+                    WireCodec.uuid(reply.getStoreIncarnation(), "store incarnation"));
         } catch (FormatException e) {
             throw new RemoteException.Unknown("The storage's answer is malformed", e);
         }
@@ -154,12 +154,12 @@ public final class StorageClient implements Storage {
                         StorageGrpc.getKnowMethod(),
                         KnowRequest.newBuilder()
                                 .setContext(contexts.get())
-                                .setSession(Wire.bytes(session.id()))
-                                .setPieces(Wire.bytes(pieces))
+                                .setSession(WireCodec.bytes(session.id()))
+                                .setPieces(WireCodec.bytes(pieces))
                                 .addAllAbsent(absent)
                                 .build(),
                         1);
-        return Wire.bits(reply.getKnown());
+        return WireCodec.bits(reply.getKnown());
     }
 
     /** In one question. */
@@ -193,14 +193,14 @@ public final class StorageClient implements Storage {
                             StorageGrpc.getHaveMethod(),
                             HaveRequest.newBuilder()
                                     .setContext(contexts.get())
-                                    .setSession(Wire.bytes(session.id()))
-                                    .setIds(Wire.bytes(ids.subList(from, to)))
+                                    .setSession(WireCodec.bytes(session.id()))
+                                    .setIds(WireCodec.bytes(ids.subList(from, to)))
                                     .build(),
                             1);
             int first = from;
-            Wire.bits(reply.getMissing()).get(0, to - from).stream()
+            WireCodec.bits(reply.getMissing()).get(0, to - from).stream()
                     .forEach(i -> missing.set(first + i));
-            Wire.bits(reply.getShared()).get(0, to - from).stream()
+            WireCodec.bits(reply.getShared()).get(0, to - from).stream()
                     .forEach(i -> shared.set(first + i));
         }
         return missing;
@@ -209,7 +209,7 @@ public final class StorageClient implements Storage {
     /** Opens a stream of frames; its errors come from its own methods. */
     @Override
     public PutStream put(StorageSession session) {
-        return new PutCall(
+        return new FrameUploadCall(
                 channel.newCall(
                         StorageGrpc.getPutMethod(),
                         CallOptions.DEFAULT.withOnReadyThreshold(SEND_AHEAD_BYTES)),
@@ -236,7 +236,9 @@ public final class StorageClient implements Storage {
             throws RemoteException {
         return call(
                 StorageGrpc.getCommitPieceMethod(),
-                request.setContext(contexts.get()).setSession(Wire.bytes(session.id())).build(),
+                request.setContext(contexts.get())
+                        .setSession(WireCodec.bytes(session.id()))
+                        .build(),
                 LONG);
     }
 
@@ -250,7 +252,7 @@ public final class StorageClient implements Storage {
 
     static CommitResult result(CommitPieceReply reply) throws RemoteException {
         try {
-            return new CommitResult(Wire.chunkIds(reply.getMissing(), 10_000));
+            return new CommitResult(WireCodec.chunkIds(reply.getMissing(), 10_000));
         } catch (FormatException e) {
             throw new RemoteException.Unknown("The storage's answer is malformed", e);
         }
@@ -270,8 +272,8 @@ public final class StorageClient implements Storage {
         if (!iterator.hasNext()) {
             return;
         }
-        new ReadCall(
-                        channel.newCall(ReadFrame.METHOD, CallOptions.DEFAULT),
+        new FrameReadCall(
+                        channel.newCall(ParsedReadReply.METHOD, CallOptions.DEFAULT),
                         contexts,
                         session,
                         options.stallTimeout().toNanos())
@@ -286,13 +288,13 @@ public final class StorageClient implements Storage {
                         StorageGrpc.getCloseSessionMethod(),
                         CloseSessionRequest.newBuilder()
                                 .setContext(contexts.get())
-                                .setSession(Wire.bytes(session.id()))
+                                .setSession(WireCodec.bytes(session.id()))
                                 .build(),
                         1);
     }
 
     /** Lists the storage's durable frames after {@code from} in log order, in this thread. */
-    public void inventory(LogPosition from, Consumer<ChunkStore.Tailed> consumer)
+    public void inventory(LogPosition from, Consumer<ChunkStore.TailEntry> consumer)
             throws RemoteException {
         try {
             Iterator<InventoryEntry> entries =
@@ -310,14 +312,14 @@ public final class StorageClient implements Storage {
                 consumer.accept(tailed(entries.next()));
             }
         } catch (StatusRuntimeException e) {
-            throw Errors.of(e);
+            throw RpcErrors.of(e);
         }
     }
 
-    private static ChunkStore.Tailed tailed(InventoryEntry entry) throws RemoteException {
+    private static ChunkStore.TailEntry tailed(InventoryEntry entry) throws RemoteException {
         try {
-            return new ChunkStore.Tailed(
-                    Wire.chunkId(entry.getId()),
+            return new ChunkStore.TailEntry(
+                    WireCodec.chunkId(entry.getId()),
                     kind(entry.getKind()),
                     entry.getFrameBytes(),
                     new LogPosition(entry.getAfterPack(), entry.getAfterOffset()),
@@ -348,7 +350,7 @@ public final class StorageClient implements Storage {
                             StorageGrpc.getPieceMethod(),
                             PieceRequest.newBuilder()
                                     .setContext(contexts.get())
-                                    .setHeader(Wire.bytes(header))
+                                    .setHeader(WireCodec.bytes(header))
                                     .build(),
                             1);
         } catch (RemoteException.Refused e) {
@@ -361,7 +363,7 @@ public final class StorageClient implements Storage {
             return Optional.of(
                     new StoredPiece(
                             PieceHeader.parse(reply.getFrame().toByteArray()),
-                            Wire.uuid(reply.getStoreIncarnation(), "store incarnation"),
+                            WireCodec.uuid(reply.getStoreIncarnation(), "store incarnation"),
                             new LogPosition(reply.getLogPack(), reply.getLogOffset())));
         } catch (FormatException | StoreException.Corrupt e) {
             throw new RemoteException.Unknown("The storage's answer is malformed", e);
@@ -378,7 +380,7 @@ public final class StorageClient implements Storage {
                         1);
         try {
             return new StoreStatus(
-                    Wire.uuid(reply.getStoreIncarnation(), "store incarnation"),
+                    WireCodec.uuid(reply.getStoreIncarnation(), "store incarnation"),
                     reply.getFrames(),
                     reply.getFrameBytes(),
                     reply.getPacks(),
@@ -403,7 +405,7 @@ public final class StorageClient implements Storage {
                             options.callTimeout().toNanos() * timeouts, TimeUnit.NANOSECONDS),
                     request);
         } catch (StatusRuntimeException e) {
-            throw Errors.of(e);
+            throw RpcErrors.of(e);
         }
     }
 

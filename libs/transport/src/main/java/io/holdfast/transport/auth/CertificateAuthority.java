@@ -2,8 +2,8 @@ package io.holdfast.transport.auth;
 
 import io.holdfast.chunk.WrongPassphrase;
 import io.holdfast.standard.Rights;
-import io.holdfast.transport.pki.Credentials;
-import io.holdfast.transport.pki.Keys;
+import io.holdfast.transport.pki.EcKeys;
+import io.holdfast.transport.pki.MemberCredentials;
 import io.holdfast.transport.pki.Pem;
 import io.holdfast.transport.tls.CertifiedRights;
 import io.holdfast.transport.tls.IssuerIdentity;
@@ -190,13 +190,13 @@ public final class CertificateAuthority {
     }
 
     /** Its certificates and its open key. */
-    public Credentials credentials() {
-        return new Credentials(root, chain.isEmpty() ? List.of(root) : chain, key);
+    public MemberCredentials credentials() {
+        return new MemberCredentials(root, chain.isEmpty() ? List.of(root) : chain, key);
     }
 
     /** The authority, not a root, that {@link #credentials} came from. */
     public static CertificateAuthority of(
-            Credentials own, InstantSource clock, SecureRandom random) {
+            MemberCredentials own, InstantSource clock, SecureRandom random) {
         return new CertificateAuthority(
                 clusterOf(own.root()), own.root(), own.chain(), own.key(), clock, random);
     }
@@ -347,7 +347,8 @@ public final class CertificateAuthority {
     public static CertificateAuthority open(
             Path folder, char[] passphrase, InstantSource clock, SecureRandom random)
             throws IOException, WrongPassphrase {
-        return load(folder, SealedKey.read(folder.resolve(SEALED), passphrase), clock, random);
+        return load(
+                folder, EncryptedKeyFile.read(folder.resolve(SEALED), passphrase), clock, random);
     }
 
     private static CertificateAuthority load(
@@ -378,7 +379,7 @@ public final class CertificateAuthority {
     public void seal(Path folder, char[] passphrase) throws IOException {
         Pem.writeCertificates(folder.resolve("ca.pem"), List.of(root));
         Pem.writeCertificates(folder.resolve("cert.pem"), chain.isEmpty() ? List.of(root) : chain);
-        SealedKey.write(folder.resolve(SEALED), key, passphrase, random);
+        EncryptedKeyFile.write(folder.resolve(SEALED), key, passphrase, random);
     }
 
     /**
@@ -473,18 +474,18 @@ public final class CertificateAuthority {
     }
 
     /** A new key pair and its certificate. */
-    public Credentials enrol(String role, String id, Duration validity, List<String> hosts) {
+    public MemberCredentials enrol(String role, String id, Duration validity, List<String> hosts) {
         KeyPair pair = generateKeyPair(random);
-        return new Credentials(
+        return new MemberCredentials(
                 root, issue(role, id, pair.getPublic(), validity, hosts), pair.getPrivate());
     }
 
     /** The same, for one that begins at a certain time: after its predecessor was revoked. */
-    public Credentials enrol(
+    public MemberCredentials enrol(
             String role, String id, Instant notBefore, Duration validity, List<String> hosts) {
         KeyPair pair = generateKeyPair(random);
         Instant notAfter = notBefore.plus(EARLY).plus(validity);
-        return new Credentials(
+        return new MemberCredentials(
                 root,
                 issue(role, id, pair.getPublic(), notBefore, notAfter, hosts),
                 pair.getPrivate());
@@ -503,7 +504,7 @@ public final class CertificateAuthority {
 
     /** A new EC P-256 key pair. */
     public static KeyPair generateKeyPair(SecureRandom random) {
-        return Keys.generate(random);
+        return EcKeys.generate(random);
     }
 
     private X509Certificate issuer() {

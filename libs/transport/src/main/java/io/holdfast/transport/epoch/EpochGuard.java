@@ -46,7 +46,7 @@ public final class EpochGuard {
     /**
      * Reads an existing file.
      *
-     * @throws UnadmittedException when it is missing, truncated, damaged or of an unknown version
+     * @throws MissingEpochException when it is missing, truncated, damaged or of an unknown version
      * @throws IOException when it cannot be read
      */
     public static EpochGuard open(Path file) throws IOException {
@@ -57,11 +57,11 @@ public final class EpochGuard {
      * Makes the file, durable when this returns: for {@code init} and enrolment, which know the
      * cluster's present epoch.
      *
-     * @throws UnadmittedException when a file is there already
+     * @throws MissingEpochException when a file is there already
      */
     public static EpochGuard create(Path file, Epoch epoch) throws IOException {
         if (Files.exists(file)) {
-            throw new UnadmittedException(
+            throw new MissingEpochException(
                     "Epoch file " + file + " exists already; open it instead of creating it");
         }
         Path folder = folderOf(file);
@@ -167,8 +167,8 @@ public final class EpochGuard {
         }
     }
 
-    private static UnadmittedException unadmitted(Path file, String what) {
-        return new UnadmittedException(
+    private static MissingEpochException unadmitted(Path file, String what) {
+        return new MissingEpochException(
                 "Epoch file "
                         + file
                         + " "

@@ -30,7 +30,7 @@ import java.util.List;
 import java.util.Set;
 
 /**
- * PEM files of certificates (X.509) and private keys (PKCS#8, open; {@code SealedKey} for others). Writing is atomic and
+ * PEM files of certificates (X.509) and private keys (PKCS#8, open; {@code EncryptedKeyFile} for others). Writing is atomic and
  * durable: temporary file, fsync, rename, fsync of the folder. Key files have mode 0600 from their
  * first byte on.
  */

@@ -32,7 +32,7 @@ public final class ConnectionLimiter implements AutoCloseable {
     /** Connections of one port that have not authenticated yet. */
     public static final int MAX_PENDING = 512;
 
-    static final int MAX_PER_AGENT = PeerInterceptor.AGENT_CALLS;
+    static final int MAX_PER_AGENT = PeerAuthInterceptor.AGENT_CALLS;
     static final int MAX_PER_MEMBER = 256;
 
     private static final long HEAP_BYTES_EACH = 64 << 10;
@@ -42,8 +42,8 @@ public final class ConnectionLimiter implements AutoCloseable {
     private static final Set<String> SERVERS =
             Set.of(PeerIdentity.NODE, PeerIdentity.STORAGE, PeerIdentity.PORTAL);
 
-    private static final Complaints COMPLAINTS =
-            new Complaints(LoggerFactory.getLogger(ConnectionLimiter.class), System::nanoTime);
+    private static final RefusalLogger COMPLAINTS =
+            new RefusalLogger(LoggerFactory.getLogger(ConnectionLimiter.class), System::nanoTime);
 
     private static final int MAX_OF_PROCESS =
             maxOfProcess(

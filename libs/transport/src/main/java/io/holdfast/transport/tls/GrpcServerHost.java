@@ -2,8 +2,8 @@ package io.holdfast.transport.tls;
 
 import io.grpc.BindableService;
 import io.grpc.Server;
-import io.holdfast.common.AlarmKeeper;
-import io.holdfast.common.Alarms;
+import io.holdfast.common.SecurityAlarmLog;
+import io.holdfast.common.SecurityAlarms;
 import java.io.IOException;
 import java.net.InetSocketAddress;
 import java.time.InstantSource;
@@ -37,14 +37,14 @@ public final class GrpcServerHost implements AutoCloseable {
         private final TlsMaterial tls;
         private final List<InetSocketAddress> addresses = new ArrayList<>();
         private final Map<BindableService, Set<String>> services = new LinkedHashMap<>();
-        private Alarms alarms = new AlarmKeeper(InstantSource.system());
+        private SecurityAlarms alarms = new SecurityAlarmLog(InstantSource.system());
 
         private Builder(TlsMaterial tls) {
             this.tls = tls;
         }
 
         /** Who is told of agents that call what is not for them; unless said, the log alone. */
-        public Builder alarms(Alarms told) {
+        public Builder alarms(SecurityAlarms told) {
             alarms = told;
             return this;
         }

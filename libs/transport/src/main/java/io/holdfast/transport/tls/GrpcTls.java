@@ -34,10 +34,10 @@ import io.grpc.netty.shaded.io.netty.handler.ssl.OpenSslSessionContext;
 import io.grpc.netty.shaded.io.netty.handler.ssl.SslContext;
 import io.grpc.netty.shaded.io.netty.handler.ssl.SslContextBuilder;
 import io.grpc.netty.shaded.io.netty.handler.ssl.SslProvider;
-import io.holdfast.common.Alarms;
+import io.holdfast.common.SecurityAlarms;
 import io.holdfast.standard.Endpoint;
-import io.holdfast.transport.wire.CallTracking;
-import io.holdfast.transport.wire.Wire;
+import io.holdfast.transport.wire.CallDeliveryTracker;
+import io.holdfast.transport.wire.WireCodec;
 import java.io.InputStream;
 import java.net.InetSocketAddress;
 import java.security.PublicKey;
@@ -115,7 +115,7 @@ public final class GrpcTls {
                     PeerIdentity.PORTAL);
 
     static {
-        GrpcLog.install();
+        GrpcLogBridge.install();
     }
 
     private GrpcTls() {}
@@ -125,7 +125,7 @@ public final class GrpcTls {
             List<InetSocketAddress> addresses,
             TlsMaterial tls,
             Map<BindableService, Set<String>> services,
-            Alarms alarms) {
+            SecurityAlarms alarms) {
         SslContextBuilder ssl =
                 SslContextBuilder.forServer(tls.keyManager())
                         .trustManager(tls.clusterTrustManager(GrpcTls::unknownAuthority))
@@ -142,21 +142,21 @@ public final class GrpcTls {
                             System.getProperty("java.io.tmpdir"));
         }
         NettyServerBuilder builder =
-                ServerLoops.in(
+                ServerEventLoops.in(
                                 NettyServerBuilder.forAddress(addresses.get(0)),
                                 callers.contains(PeerIdentity.AGENT))
                         .protocolNegotiator(
-                                BoundedNegotiator.ofServer(
+                                BoundedTlsNegotiator.ofServer(
                                         build(ssl),
-                                        new BoundedNegotiator.Judge() {
+                                        new BoundedTlsNegotiator.PeerCheck() {
                                             @Override
                                             public boolean lets(SSLSession session) {
-                                                return PeerInterceptor.lets(tls, session);
+                                                return PeerAuthInterceptor.lets(tls, session);
                                             }
 
                                             @Override
                                             public boolean isRevoked(SSLSession session) {
-                                                return PeerInterceptor.isRevoked(tls, session);
+                                                return PeerAuthInterceptor.isRevoked(tls, session);
                                             }
 
                                             @Override
@@ -169,7 +169,7 @@ public final class GrpcTls {
                                 Executors.newThreadPerTaskExecutor(
                                         Thread.ofVirtual().name("grpc-", 0).factory()))
                         .handshakeTimeout(HANDSHAKE_SECONDS, TimeUnit.SECONDS)
-                        .maxInboundMessageSize(Wire.MAX_MESSAGE_BYTES)
+                        .maxInboundMessageSize(WireCodec.MAX_MESSAGE_BYTES)
                         .flowControlWindow(WINDOW_BYTES)
                         .maxConcurrentCallsPerConnection(MAX_CALLS_PER_CONNECTION)
                         .maxRstFramesPerWindow(MAX_RESETS, RESET_SECONDS)
@@ -180,7 +180,7 @@ public final class GrpcTls {
                         .permitKeepAliveTime(KEEPALIVE_SECONDS / 2, TimeUnit.SECONDS)
                         .permitKeepAliveWithoutCalls(true)
                         .fallbackHandlerRegistry(new UnknownMethods())
-                        .addTransportFilter(PeerInterceptor.judging(tls));
+                        .addTransportFilter(PeerAuthInterceptor.judging(tls));
         if (callers.contains(PeerIdentity.STORAGE)) {
             builder.initialFlowControlWindow(WINDOW_BYTES);
         }
@@ -192,12 +192,12 @@ public final class GrpcTls {
         services.forEach((service, expected) ->
                 definitions.put(
                         expected.contains(PeerIdentity.AGENT)
-                                ? AgentMessages.requests(service.bindService())
+                                ? BoundedMessageParser.requests(service.bindService())
                                 : service.bindService(),
                         expected));
         definitions.forEach((definition, expected) ->
                 roles.put(definition.getServiceDescriptor().getName(), expected));
-        PeerInterceptor interceptor = new PeerInterceptor(tls, roles, alarms);
+        PeerAuthInterceptor interceptor = new PeerAuthInterceptor(tls, roles, alarms);
         definitions
                 .keySet()
                 .forEach(definition ->
@@ -224,7 +224,7 @@ public final class GrpcTls {
      * @param alarms told when somebody else answers there
      */
     public static ManagedChannel channel(
-            Endpoint endpoint, TlsMaterial tls, String role, String id, Alarms alarms) {
+            Endpoint endpoint, TlsMaterial tls, String role, String id, SecurityAlarms alarms) {
         return channel(endpoint, tls, role, id, Optional.empty(), alarms);
     }
 
@@ -235,7 +235,7 @@ public final class GrpcTls {
             String role,
             String id,
             Optional<PublicKey> twin,
-            Alarms alarms) {
+            SecurityAlarms alarms) {
         return channel(
                 endpoint,
                 tls,
@@ -267,11 +267,12 @@ public final class GrpcTls {
         }
         if (agent) {
             InternalNettyChannelBuilder.setProtocolNegotiatorFactory(
-                    builder, () -> BoundedNegotiator.toAgent("the agent at " + endpoint, context));
+                    builder,
+                    () -> BoundedTlsNegotiator.toAgent("the agent at " + endpoint, context));
         }
         ManagedChannel channel =
                 builder.decompressorRegistry(UNCOMPRESSED)
-                        .maxInboundMessageSize(Wire.MAX_MESSAGE_BYTES)
+                        .maxInboundMessageSize(WireCodec.MAX_MESSAGE_BYTES)
                         .keepAliveTime(KEEPALIVE_SECONDS, TimeUnit.SECONDS)
                         .keepAliveTimeout(KEEPALIVE_TIMEOUT_SECONDS, TimeUnit.SECONDS)
                         .idleTimeout(IDLE_SECONDS, TimeUnit.SECONDS)
@@ -279,10 +280,10 @@ public final class GrpcTls {
                         .intercept(
                                 agent
                                         ? List.of(
-                                                new AgentMessages(),
-                                                new CallTracking(),
+                                                new BoundedMessageParser(),
+                                                new CallDeliveryTracker(),
                                                 reconnecting)
-                                        : List.of(new CallTracking(), reconnecting))
+                                        : List.of(new CallDeliveryTracker(), reconnecting))
                         .build();
         reconnecting.channel.set(channel);
         return channel;

@@ -1,7 +1,7 @@
 package io.holdfast.transport.tls;
 
 import io.github.bucket4j.Bucket;
-import io.holdfast.common.OneLine;
+import io.holdfast.common.LogSanitizer;
 import io.holdfast.common.TokenBuckets;
 import java.time.Duration;
 import java.util.Comparator;
@@ -54,8 +54,8 @@ public final class HandshakeLimiter {
 
         /** Cuts the texts to one short line, since they may come from another node. */
         public Flood {
-            from = OneLine.of(from, MAX_TEXT);
-            who = OneLine.of(who, MAX_TEXT);
+            from = LogSanitizer.of(from, MAX_TEXT);
+            who = LogSanitizer.of(who, MAX_TEXT);
         }
     }
 

@@ -3,7 +3,7 @@ package io.holdfast.transport.tls;
 import io.grpc.Context;
 import io.holdfast.agent.proto.v1.ErrorDetail;
 import io.holdfast.standard.FormatException;
-import io.holdfast.transport.wire.Errors;
+import io.holdfast.transport.wire.RpcErrors;
 import java.security.cert.CertificateException;
 import java.security.cert.CertificateParsingException;
 import java.security.cert.X509Certificate;
@@ -145,7 +145,7 @@ public record PeerIdentity(UUID cluster, String role, String id) {
     public static PeerIdentity current() {
         PeerIdentity peer = CURRENT.get();
         if (peer == null) {
-            throw Errors.status(
+            throw RpcErrors.status(
                     ErrorDetail.Code.UNAUTHORIZED,
                     "Refused a caller without certificate",
                     "Use mutual TLS with a certificate of this cluster",
@@ -163,10 +163,10 @@ public record PeerIdentity(UUID cluster, String role, String id) {
     public static PeerIdentity currentIn(Set<String> roles, String what) {
         PeerIdentity peer = current();
         if (!roles.contains(peer.role())) {
-            throw PeerInterceptor.forbidden(
+            throw PeerAuthInterceptor.forbidden(
                     peer,
                     "Refused " + peer.role() + " " + peer.id() + ": " + what + " is for " + roles,
-                    PeerInterceptor.ALARMS.get());
+                    PeerAuthInterceptor.ALARMS.get());
         }
         return peer;
     }

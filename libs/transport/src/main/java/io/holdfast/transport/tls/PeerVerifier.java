@@ -45,7 +45,7 @@ final class PeerVerifier {
             List<Link> chain,
             Rights rights) {
         /** @throws CertificateException when it, or who certified it, is revoked */
-        void requireNotRevoked(Revocations revocations) throws CertificateException {
+        void requireNotRevoked(RevocationLookup revocations) throws CertificateException {
             for (Link link : chain) {
                 revocations.check(link.subject(), link.begins());
             }

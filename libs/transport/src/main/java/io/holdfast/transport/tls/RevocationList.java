@@ -26,7 +26,7 @@ import org.slf4j.LoggerFactory;
  * that a revoked certificate stays revoked when the process starts again and nobody can be asked.
  * Thread-safe.
  */
-public final class RevocationList implements Revocations {
+public final class RevocationList implements RevocationLookup {
     /** One that is signed for a later time than this from now on is refused: it would hold for ever. */
     private static final Duration AHEAD = Duration.ofMinutes(10);
 
@@ -161,7 +161,7 @@ public final class RevocationList implements Revocations {
 
     @Override
     public void check(String subject, Instant begins) throws CertificateException {
-        Revocations.super.check(subject, begins);
+        RevocationLookup.super.check(subject, begins);
         if (current
                 && subject.startsWith(AGENT)
                 && !isClient.test(subject.substring(AGENT.length()))) {

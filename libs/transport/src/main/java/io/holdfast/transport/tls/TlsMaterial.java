@@ -1,9 +1,9 @@
 package io.holdfast.transport.tls;
 
-import io.holdfast.common.Alarms;
-import io.holdfast.transport.pki.Credentials;
+import io.holdfast.common.SecurityAlarms;
+import io.holdfast.transport.pki.MemberCredentials;
 import io.holdfast.transport.pki.Pem;
-import io.holdfast.transport.pki.ScreenedCertificates;
+import io.holdfast.transport.pki.SafeCertificateFactory;
 import java.io.IOException;
 import java.net.Socket;
 import java.nio.file.Path;
@@ -42,14 +42,14 @@ import org.slf4j.LoggerFactory;
  */
 public final class TlsMaterial {
     private static final Logger log = LoggerFactory.getLogger(TlsMaterial.class);
-    private static final Complaints COMPLAINTS = new Complaints(log, System::nanoTime);
+    private static final RefusalLogger COMPLAINTS = new RefusalLogger(log, System::nanoTime);
 
     /** For how long a client resumes a session. */
     static final int RESUME_SECONDS = 5;
 
     static {
         // No process hears from a peer before it has its own keys.
-        ScreenedCertificates.install();
+        SafeCertificateFactory.install();
     }
 
     private final X509Certificate root;
@@ -59,10 +59,10 @@ public final class TlsMaterial {
     private final PeerVerifier verifier;
     private final Optional<Path> folder;
     private volatile List<X509Certificate> chain;
-    private volatile Revocations revocations = Revocations.NONE;
+    private volatile RevocationLookup revocations = RevocationLookup.NONE;
     private volatile long renewals;
 
-    private TlsMaterial(Credentials credentials, InstantSource clock, Optional<Path> folder)
+    private TlsMaterial(MemberCredentials credentials, InstantSource clock, Optional<Path> folder)
             throws CertificateException {
         this.root = credentials.root();
         this.chain = credentials.chain();
@@ -85,8 +85,8 @@ public final class TlsMaterial {
 
     /** Loads a folder; {@code clock} decides what has expired. */
     public static TlsMaterial load(Path folder, InstantSource clock) throws IOException {
-        Credentials credentials =
-                new Credentials(
+        MemberCredentials credentials =
+                new MemberCredentials(
                         Pem.readCertificates(folder.resolve("ca.pem")).get(0),
                         Pem.readCertificates(folder.resolve("cert.pem")),
                         Pem.readKey(folder.resolve("key.pem")));
@@ -99,7 +99,7 @@ public final class TlsMaterial {
     }
 
     /** Material from memory. @throws CertificateException when the certificate has no identity */
-    public static TlsMaterial of(Credentials credentials, InstantSource clock)
+    public static TlsMaterial of(MemberCredentials credentials, InstantSource clock)
             throws CertificateException {
         return new TlsMaterial(credentials, clock, Optional.empty());
     }
@@ -130,12 +130,12 @@ public final class TlsMaterial {
     }
 
     /** From now on peers whose certificates are revoked there are refused. */
-    public void obey(Revocations newest) {
+    public void obey(RevocationLookup newest) {
         revocations = newest;
     }
 
     /** Whose certificates are refused, on every call. */
-    public Revocations revocations() {
+    public RevocationLookup revocations() {
         return revocations;
     }
 
@@ -292,7 +292,7 @@ public final class TlsMaterial {
     }
 
     /** Whom one means by an address. */
-    public interface Meant {
+    public interface ExpectedPeer {
         /** The id in the certificate of whoever answers there; empty where anybody of the role may. */
         Optional<String> at(@Nullable String host, int port);
     }
@@ -305,7 +305,7 @@ public final class TlsMaterial {
      *     connection on to anybody
      */
     public X509ExtendedTrustManager trustManager(
-            String role, Meant meant, Optional<PublicKey> twin, Alarms alarms) {
+            String role, ExpectedPeer meant, Optional<PublicKey> twin, SecurityAlarms alarms) {
         Set<String> roles = Set.of(role);
         return new IdentityTrustManager((peers, dialled) -> {
             PeerIdentity peer = identify(peers, roles);
@@ -327,7 +327,7 @@ public final class TlsMaterial {
                                 + " "
                                 + id.get()
                                 + ". It has taken that address, or who has it passes calls on";
-                alarms.raise("address " + address, Alarms.WRONG_IDENTITY, message);
+                alarms.raise("address " + address, SecurityAlarms.WRONG_IDENTITY, message);
                 throw new CertificateException(message);
             }
         });
@@ -366,7 +366,7 @@ public final class TlsMaterial {
 
     /**
      * For gRPC servers: refuses foreign certificates in the handshake, but leaves dates and roles to
-     * {@link PeerInterceptor}, whose refusal reaches the caller in words.
+     * {@link PeerAuthInterceptor}, whose refusal reaches the caller in words.
      *
      * @param refusal makes what is thrown of the reason, so that the alert can name the certificate
      */
@@ -472,7 +472,7 @@ public final class TlsMaterial {
         }
     }
 
-    private interface Judge {
+    private interface PeerTrustManager {
         /** @param dialled the connection, at the end that made it */
         void judge(List<X509Certificate> peers, @Nullable SSLEngine dialled)
                 throws CertificateException;
@@ -480,9 +480,9 @@ public final class TlsMaterial {
 
     /** Being an extended trust manager, it takes the place of the check of host names. */
     private static final class IdentityTrustManager extends X509ExtendedTrustManager {
-        private final Judge judge;
+        private final PeerTrustManager judge;
 
-        IdentityTrustManager(Judge judge) {
+        IdentityTrustManager(PeerTrustManager judge) {
             this.judge = judge;
         }
 

@@ -50,13 +50,13 @@ class EpochGuardTest {
     void missingIsNotEpochZero() throws Exception {
         Path file = folder.resolve("epoch");
         assertThatThrownBy(() -> EpochGuard.open(file))
-                .isInstanceOf(UnadmittedException.class)
+                .isInstanceOf(MissingEpochException.class)
                 .hasMessageContaining(file.toString())
                 .hasMessageContaining("Admit it again");
         EpochGuard.openOrCreate(file, ONE).observe(TWO);
         assertThat(EpochGuard.openOrCreate(file, ONE).max()).isEqualTo(TWO);
         assertThatThrownBy(() -> EpochGuard.create(file, ONE))
-                .isInstanceOf(UnadmittedException.class);
+                .isInstanceOf(MissingEpochException.class);
     }
 
     @Test
@@ -68,10 +68,10 @@ class EpochGuardTest {
             Files.write(file, Arrays.copyOf(whole, length));
             assertThatThrownBy(() -> EpochGuard.openOrCreate(file, ONE))
                     .as("truncated to %d bytes", length)
-                    .isInstanceOf(UnadmittedException.class);
+                    .isInstanceOf(MissingEpochException.class);
         }
         Files.write(file, Arrays.copyOf(whole, whole.length + 1));
-        assertThatThrownBy(() -> EpochGuard.open(file)).isInstanceOf(UnadmittedException.class);
+        assertThatThrownBy(() -> EpochGuard.open(file)).isInstanceOf(MissingEpochException.class);
     }
 
     @Test
@@ -85,11 +85,11 @@ class EpochGuardTest {
             Files.write(file, damaged);
             assertThatThrownBy(() -> EpochGuard.open(file))
                     .as("bit %d flipped", bit)
-                    .isInstanceOf(UnadmittedException.class);
+                    .isInstanceOf(MissingEpochException.class);
         }
         Files.writeString(file, "holdfast-epoch 2\nwhatever\n");
         assertThatThrownBy(() -> EpochGuard.open(file))
-                .isInstanceOf(UnadmittedException.class)
+                .isInstanceOf(MissingEpochException.class)
                 .hasMessageContaining("version");
     }
 

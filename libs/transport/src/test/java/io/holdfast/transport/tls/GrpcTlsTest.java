@@ -20,11 +20,11 @@ import io.holdfast.agent.proto.v1.QueryRequest;
 import io.holdfast.agent.proto.v1.StorageGrpc;
 import io.holdfast.agent.proto.v1.StoreStatusReply;
 import io.holdfast.agent.proto.v1.StoreStatusRequest;
-import io.holdfast.common.AlarmKeeper;
-import io.holdfast.common.Alarms;
+import io.holdfast.common.SecurityAlarmLog;
+import io.holdfast.common.SecurityAlarms;
 import io.holdfast.standard.Endpoint;
-import io.holdfast.transport.wire.Errors;
 import io.holdfast.transport.wire.RemoteException;
+import io.holdfast.transport.wire.RpcErrors;
 import java.net.InetSocketAddress;
 import java.time.Duration;
 import java.time.Instant;
@@ -92,7 +92,7 @@ class GrpcTlsTest {
                     .withDeadlineAfter(10, TimeUnit.SECONDS)
                     .describe(DescribeRequest.getDefaultInstance());
         } catch (StatusRuntimeException e) {
-            throw Errors.of(e);
+            throw RpcErrors.of(e);
         }
     }
 
@@ -194,7 +194,7 @@ class GrpcTlsTest {
         GrpcServerHost host = serve(pki.member(PeerIdentity.STORAGE, "s1"));
         TlsMaterial evil = pki.member(PeerIdentity.AGENT, "evil");
         List<ManagedChannel> channels = new ArrayList<>();
-        for (int i = 0; i < PeerInterceptor.AGENT_CALLS; i++) {
+        for (int i = 0; i < PeerAuthInterceptor.AGENT_CALLS; i++) {
             if (i % 8 == 0) {
                 // Calls made before there is a connection may fail at once.
                 ManagedChannel channel = dial(host, evil, PeerIdentity.STORAGE);
@@ -247,7 +247,7 @@ class GrpcTlsTest {
     void whoAnswersMustBeWhoWasMeant() throws Exception {
         GrpcServerHost host = serve(pki.member(PeerIdentity.AGENT, "evil"));
         Endpoint at = Endpoint.of("127.0.0.1", host.port());
-        AlarmKeeper alarms = new AlarmKeeper(java.time.InstantSource.system());
+        SecurityAlarmLog alarms = new SecurityAlarmLog(java.time.InstantSource.system());
         try (ChannelCache cache = new ChannelCache(pki.member(PeerIdentity.NODE, "l1"), alarms)) {
             assertThat(refused(cache.channel(at, PeerIdentity.AGENT, "victim")))
                     .hasMessageContaining("/agent/evil")
@@ -255,7 +255,7 @@ class GrpcTlsTest {
             assertThat(alarms.alarms())
                     .singleElement()
                     .satisfies(alarm -> {
-                        assertThat(alarm.kind()).isEqualTo(Alarms.WRONG_IDENTITY);
+                        assertThat(alarm.kind()).isEqualTo(SecurityAlarms.WRONG_IDENTITY);
                         assertThat(alarm.subject()).isEqualTo("address " + at);
                         assertThat(alarm.message()).contains("/agent/evil", "agent victim");
                     });
@@ -345,7 +345,7 @@ class GrpcTlsTest {
                     CallOptions.DEFAULT.withDeadlineAfter(10, TimeUnit.SECONDS),
                     StoreStatusRequest.getDefaultInstance());
         } catch (StatusRuntimeException e) {
-            throw Errors.of(e);
+            throw RpcErrors.of(e);
         }
     }
 
@@ -395,7 +395,7 @@ class GrpcTlsTest {
                                         .withDeadlineAfter(1, TimeUnit.SECONDS)
                                         .query(QueryRequest.getDefaultInstance());
                             } catch (StatusRuntimeException e) {
-                                throw Errors.of(e);
+                                throw RpcErrors.of(e);
                             }
                         })
                 .isInstanceOf(RemoteException.Unknown.class);

@@ -154,7 +154,7 @@ class RawFramesTest {
     @Test
     void itCannotOpenStreamsWithoutEnd() throws IOException {
         SSLSocket socket = called();
-        byte[][] promises = new byte[BoundedStreams.MOST][];
+        byte[][] promises = new byte[Http2StreamLimiter.MOST][];
         for (int i = 0; i < promises.length; i++) {
             promises[i] =
                     frame(
@@ -183,12 +183,12 @@ class RawFramesTest {
                             ":path", "/" + StorageGrpc.getPutMethod().getFullMethodName(),
                             "content-type", "application/grpc",
                             "te", "trailers");
-            for (int i = 0; i < BoundedStreams.MOST; i++) {
+            for (int i = 0; i < Http2StreamLimiter.MOST; i++) {
                 socket.getOutputStream().write(frame(HEADERS, END_HEADERS, 1 + 2 * i, headers));
                 readUntil(socket, HEADERS);
             }
             assertThat(bears(socket)).isTrue();
-            byte[] oneMore = frame(HEADERS, END_HEADERS, 1 + 2 * BoundedStreams.MOST, headers);
+            byte[] oneMore = frame(HEADERS, END_HEADERS, 1 + 2 * Http2StreamLimiter.MOST, headers);
             assertThat(bears(socket, oneMore)).isFalse();
         }
     }
@@ -238,7 +238,7 @@ class RawFramesTest {
                             "te", "trailers");
             byte[] prefix = ByteBuffer.allocate(5).put((byte) 0).putInt(8_000_000).array();
             long kept = 0;
-            for (int call = 1; kept <= FrameBuffers.Kept.MAX_BYTES; call += 2) {
+            for (int call = 1; kept <= InboundBufferLimiter.PeerUsage.MAX_BYTES; call += 2) {
                 socket.getOutputStream().write(frame(HEADERS, END_HEADERS, call, headers));
                 socket.getOutputStream().write(frame(0, 0, call, prefix));
                 ByteArrayOutputStream half = new ByteArrayOutputStream();
@@ -479,7 +479,7 @@ class RawFramesTest {
     @Test
     void connectionsThatItSendsAwayAndKeepsOpenAreCut() throws IOException {
         byte[] goAway = frame(GOAWAY, 0, 0, ByteBuffer.allocate(8).putInt(FIRST_CALL).array());
-        for (int i = 0; i < BoundedNegotiator.MOST_TO_AGENT + 2; i++) {
+        for (int i = 0; i < BoundedTlsNegotiator.MOST_TO_AGENT + 2; i++) {
             assertThat(bears(called(), goAway)).isTrue();
         }
         assertThat(bears(accepted.getFirst())).isFalse();

@@ -2,7 +2,7 @@ package io.holdfast.transport.tls;
 
 import io.holdfast.standard.Rights;
 import io.holdfast.transport.auth.CertificateAuthority;
-import io.holdfast.transport.pki.Credentials;
+import io.holdfast.transport.pki.MemberCredentials;
 import java.security.KeyPair;
 import java.security.SecureRandom;
 import java.security.cert.CertificateException;
@@ -38,7 +38,7 @@ public final class TestPki {
     public TlsMaterial valid(String role, String id, Instant from, Instant until) {
         KeyPair pair = CertificateAuthority.generateKeyPair(random);
         return material(
-                new Credentials(
+                new MemberCredentials(
                         root.root(),
                         local.issue(role, id, pair.getPublic(), from, until, List.of()),
                         pair.getPrivate()));
@@ -46,8 +46,8 @@ public final class TestPki {
 
     /** Trusts {@code other} while presenting a certificate of this cluster. */
     public TlsMaterial intruder(TestPki other, String role, String id) {
-        Credentials own = local.enrol(role, id, Duration.ofDays(60), List.of());
-        return material(new Credentials(other.root.root(), own.chain(), own.key()));
+        MemberCredentials own = local.enrol(role, id, Duration.ofDays(60), List.of());
+        return material(new MemberCredentials(other.root.root(), own.chain(), own.key()));
     }
 
     /** An operator with these rights. */
@@ -57,7 +57,7 @@ public final class TestPki {
                         .enrol("operator", "bob", Duration.ofDays(60), List.of()));
     }
 
-    private static TlsMaterial material(Credentials credentials) {
+    private static TlsMaterial material(MemberCredentials credentials) {
         try {
             return TlsMaterial.of(credentials, InstantSource.system());
         } catch (CertificateException e) {

@@ -4,7 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.holdfast.transport.auth.CertificateAuthority;
-import io.holdfast.transport.pki.Credentials;
+import io.holdfast.transport.pki.MemberCredentials;
 import io.holdfast.transport.pki.Pem;
 import java.io.IOException;
 import java.net.InetAddress;
@@ -30,7 +30,7 @@ class TlsMaterialTest {
 
     @Test
     void whatIsSavedIsLoadedAndTheKeyIsTheOwnersAlone() throws Exception {
-        Credentials credentials =
+        MemberCredentials credentials =
                 pki.local.enrol("node", "l1", Duration.ofDays(60), List.of("127.10.11.44", "l1.x"));
         credentials.save(folder.resolve("tls"));
         TlsMaterial tls = TlsMaterial.load(folder.resolve("tls"));
@@ -59,7 +59,8 @@ class TlsMaterialTest {
         assertThat(local.root()).isEqualTo(pki.root.root());
         CertificateAuthority dr = root.createIssuing("dr", Duration.ofDays(1));
         for (CertificateAuthority authority : List.of(local, dr)) {
-            Credentials issued = authority.enrol("agent", "a", Duration.ofDays(60), List.of());
+            MemberCredentials issued =
+                    authority.enrol("agent", "a", Duration.ofDays(60), List.of());
             assertThat(
                             new PeerVerifier(pki.root.root(), pki.cluster)
                                     .verify(issued.chain(), java.time.Instant.now())

@@ -2,7 +2,7 @@ package io.holdfast.web.model;
 
 import io.holdfast.node.api.PieceView;
 import io.holdfast.node.api.Sizes;
-import io.holdfast.web.page.Words;
+import io.holdfast.web.page.PageFormat;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Optional;
@@ -27,7 +27,7 @@ public final class BackupChoices {
 
     /** A backup in a list of them. */
     public static String label(PieceView backup) {
-        return Words.exact(backup.backupTime())
+        return PageFormat.exact(backup.backupTime())
                 + ", "
                 + Sizes.of(backup.sizeBytes())
                 + (isWhole(backup) ? "" : ", incomplete");

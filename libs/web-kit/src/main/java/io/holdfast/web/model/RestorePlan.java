@@ -6,7 +6,7 @@ import io.holdfast.node.api.Requests;
 import io.holdfast.standard.Identifier;
 import io.holdfast.standard.Overwrite;
 import io.holdfast.standard.Source;
-import io.holdfast.web.page.Links;
+import io.holdfast.web.page.PageLinks;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.UUID;
@@ -18,12 +18,13 @@ import org.jspecify.annotations.Nullable;
  * @param client name or id of the one that receives it
  * @param target folder there
  */
-public record RestorePlan(Selection selection, String client, String target, Overwrite overwrite) {
+public record RestorePlan(
+        RestoreSelection selection, String client, String target, Overwrite overwrite) {
     /** What a job does. The review shows this, and starts it: so it is the very thing that was tried, whoever made the link. */
     public static RestorePlan of(JobView job, PieceView piece) {
         Identifier output = output(job);
         return new RestorePlan(
-                Selection.of(piece, output),
+                RestoreSelection.of(piece, output),
                 job.clientName(),
                 Source.place(output),
                 Overwrite.of(output));
@@ -34,7 +35,7 @@ public record RestorePlan(Selection selection, String client, String target, Ove
     }
 
     private String from() {
-        return Selection.below(selection.piece().root(), selection.folder());
+        return RestoreSelection.below(selection.piece().root(), selection.folder());
     }
 
     /** What the cluster is asked for it. */
@@ -68,6 +69,6 @@ public record RestorePlan(Selection selection, String client, String target, Ove
         if (overwrite != Overwrite.REFUSE) {
             words.addAll(List.of("--overwrite", overwrite.word()));
         }
-        return Links.command(words.toArray(String[]::new));
+        return PageLinks.command(words.toArray(String[]::new));
     }
 }

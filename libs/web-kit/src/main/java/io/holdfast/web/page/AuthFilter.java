@@ -1,6 +1,6 @@
 package io.holdfast.web.page;
 
-import io.holdfast.web.http.Browsers;
+import io.holdfast.web.http.BrowserConnectionLimits;
 import io.micronaut.context.event.BeanCreatedEvent;
 import io.micronaut.context.event.BeanCreatedEventListener;
 import io.micronaut.core.annotation.Order;
@@ -23,7 +23,7 @@ import org.jspecify.annotations.Nullable;
  * Authenticates each request of a browser and checks it for cross-site forgery, before a page sees it. The console and the portal each
  * declare a subclass of this and of its nested classes as beans.
  */
-public abstract class AuthFilter<E extends Exchange> {
+public abstract class AuthFilter<E extends WebExchange> {
     private static final String ATTRIBUTE = "holdfast.exchange";
 
     private final Class<E> type;
@@ -33,7 +33,8 @@ public abstract class AuthFilter<E extends Exchange> {
     }
 
     /** Returns the exchange of a request that has reached the filter. */
-    public static <E extends Exchange> Optional<E> exchange(HttpRequest<?> request, Class<E> type) {
+    public static <E extends WebExchange> Optional<E> exchange(
+            HttpRequest<?> request, Class<E> type) {
         return request.getAttribute(ATTRIBUTE, type);
     }
 
@@ -79,11 +80,11 @@ public abstract class AuthFilter<E extends Exchange> {
     @Order(0)
     public void seal(HttpRequest<?> request, MutableHttpResponse<?> response) {
         exchange(request, type).ifPresent(this::finish);
-        Exchange.seal(response);
+        WebExchange.seal(response);
     }
 
     /** Passes the exchange to controller methods. */
-    public interface ExchangeBinder<T extends Exchange>
+    public interface ExchangeBinder<T extends WebExchange>
             extends TypedRequestArgumentBinder<T>, PostponedRequestArgumentBinder<T> {
         @Override
         default BindingResult<T> bind(
@@ -98,7 +99,7 @@ public abstract class AuthFilter<E extends Exchange> {
         @Override
         public NettyServerCustomizer.Registry onCreated(
                 BeanCreatedEvent<NettyServerCustomizer.Registry> event) {
-            event.getBean().register(new Browsers());
+            event.getBean().register(new BrowserConnectionLimits());
             return event.getBean();
         }
     }

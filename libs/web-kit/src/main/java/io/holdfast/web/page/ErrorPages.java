@@ -43,7 +43,7 @@ public final class ErrorPages {
      *
      * @param server whose log gets a bug: {@code node l1}
      */
-    public static HttpResponse<?> answer(Exchange visit, Throwable thrown, String server) {
+    public static HttpResponse<?> answer(WebExchange visit, Throwable thrown, String server) {
         for (Throwable cause : Throwables.getCausalChain(thrown)) {
             if (cause instanceof ApiException e) {
                 return visit.problem(
@@ -77,7 +77,7 @@ public final class ErrorPages {
     }
 
     /** The page for an address that nothing has. */
-    public static HttpResponse<?> notFound(Exchange visit) {
+    public static HttpResponse<?> notFound(WebExchange visit) {
         return visit.problem(
                 HttpStatus.NOT_FOUND,
                 "That is not here",

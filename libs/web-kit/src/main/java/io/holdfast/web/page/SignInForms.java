@@ -21,9 +21,9 @@ public final class SignInForms {
     }
 
     /** The new password of a form, which has it twice. */
-    public static String chosen(Exchange visit) throws Denied {
+    public static String chosen(WebExchange visit) throws SignInDenied {
         if (!visit.field("new").equals(visit.field("again"))) {
-            throw new Denied("The two new passwords differ.");
+            throw new SignInDenied("The two new passwords differ.");
         }
         return visit.field("new");
     }

@@ -2,7 +2,7 @@ package io.holdfast.node.rest;
 
 import io.holdfast.standard.Rights;
 import io.holdfast.transport.auth.CertificateAuthority;
-import io.holdfast.transport.pki.Credentials;
+import io.holdfast.transport.pki.MemberCredentials;
 import io.holdfast.transport.tls.PeerIdentity;
 import io.holdfast.transport.tls.TlsMaterial;
 import java.net.http.HttpClient;
@@ -48,7 +48,7 @@ public final class TestPki {
         var pair = CertificateAuthority.generateKeyPair(new SecureRandom());
         var now = InstantSource.system().instant();
         return material(
-                new Credentials(
+                new MemberCredentials(
                         issuing.root(),
                         issuing.issue(
                                 role,
@@ -66,7 +66,7 @@ public final class TestPki {
                 issuing.giving(Rights.parse(rights)).enrol("operator", name, YEAR, List.of()));
     }
 
-    private static TlsMaterial material(Credentials credentials) {
+    private static TlsMaterial material(MemberCredentials credentials) {
         try {
             return TlsMaterial.of(credentials, InstantSource.system());
         } catch (CertificateException e) {

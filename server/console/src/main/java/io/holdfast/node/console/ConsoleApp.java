@@ -1,10 +1,10 @@
 package io.holdfast.node.console;
 
 import io.holdfast.standard.Endpoint;
-import io.holdfast.web.page.ConsoleServer;
+import io.holdfast.web.page.PageServer;
 import java.io.IOException;
 
-/** Starts the console on a {@link ConsoleServer}. */
+/** Starts the console on a {@link PageServer}. */
 public final class ConsoleApp {
     /** Property that the beans of the console require. */
     static final String ENABLED = "holdfast.console";
@@ -15,12 +15,12 @@ public final class ConsoleApp {
      * Starts the server.
      *
      * @param at where it listens
-     * @param beans what pages may have injected: at least a {@link Place}, a {@code ConsoleCertificate}, {@link Changes},
-     *     {@link Sessions}, an {@code InstantSource}, and the {@link NodeApi} that checks rights
+     * @param beans what pages may have injected: at least a {@link ConsoleNodeInfo}, an {@code HttpsCertificate}, {@link ChangeNotifier},
+     *     {@link SessionResolver}, an {@code InstantSource}, and the {@link NodeApi} that checks rights
      * @throws IOException when the port is taken
      */
-    public static ConsoleServer start(Endpoint at, Object... beans) throws IOException {
-        return ConsoleServer.serve(
+    public static PageServer start(Endpoint at, Object... beans) throws IOException {
+        return PageServer.serve(
                 ENABLED,
                 "The console cannot listen at " + at + ", one port above the REST API",
                 at,

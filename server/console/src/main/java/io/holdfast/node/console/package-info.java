@@ -3,7 +3,7 @@
  * pages share; the pages stand in the packages below it, their templates in {@code src/main/jte}.
  *
  * <p>The console has no power of its own: a page asks {@link io.holdfast.node.api.NodeApi} as the person who is signed in
- * (ADR 16). The beans exist only in the context that {@link io.holdfast.web.page.ConsoleServer} starts.
+ * (ADR 16). The beans exist only in the context that {@link io.holdfast.web.page.PageServer} starts.
  */
 @NullMarked
 @Configuration

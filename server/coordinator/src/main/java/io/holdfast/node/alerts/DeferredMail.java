@@ -1,7 +1,7 @@
 package io.holdfast.node.alerts;
 
 import io.holdfast.node.api.ResourceView;
-import io.holdfast.replication.site.MachineReport;
+import io.holdfast.replication.site.HostHealthReport;
 import io.holdfast.standard.AlertResource;
 import io.holdfast.standard.Resource;
 import java.io.IOException;
@@ -25,17 +25,17 @@ final class DeferredMail {
     private static final Duration INTERVAL = Duration.ofMinutes(5);
     private static final int MAX_PER_RECIPIENT = 50;
 
-    private record Pending(String recipient, Letter letter) {}
+    private record Pending(String recipient, AlertMessage letter) {}
 
-    private final Post post;
+    private final AlertTransport transport;
     private final Queue<Pending> queue = new ConcurrentLinkedQueue<>();
     private Duration retryAt = Duration.ZERO;
 
-    DeferredMail(Post post) {
-        this.post = post;
+    DeferredMail(AlertTransport transport) {
+        this.transport = transport;
     }
 
-    void add(String recipient, Letter letter) {
+    void add(String recipient, AlertMessage letter) {
         List<Pending> earlier =
                 queue.stream().filter(p -> p.recipient().equals(recipient)).toList();
         if (earlier.size() >= MAX_PER_RECIPIENT) {
@@ -50,7 +50,7 @@ final class DeferredMail {
     }
 
     /** The line for {@code status}, while any message waits. */
-    Optional<MachineReport.Mute> problem() {
+    Optional<HostHealthReport.UnsentAlert> problem() {
         List<Pending> waiting = List.copyOf(queue);
         String recipients =
                 waiting.stream()
@@ -58,10 +58,10 @@ final class DeferredMail {
                         .distinct()
                         .collect(Collectors.joining(", "));
         String why =
-                Notice.harmless("the mail server defers " + recipients + "; it is tried again");
+                AlertLine.harmless("the mail server defers " + recipients + "; it is tried again");
         return waiting.stream()
                 .findFirst()
-                .map(first -> new MachineReport.Mute(first.letter().alert(), why));
+                .map(first -> new HostHealthReport.UnsentAlert(first.letter().alert(), why));
     }
 
     void retryIfDue(Resource alert, Duration now) {
@@ -83,7 +83,7 @@ final class DeferredMail {
             }
             try {
                 var _ =
-                        post.send(
+                        transport.send(
                                 ResourceView.of(alert, 0)
                                         .with("to", pending.recipient())
                                         .toResource(),
@@ -95,7 +95,7 @@ final class DeferredMail {
                         "Alert {} has not reached {} yet: {}",
                         pending.letter().alert(),
                         pending.recipient(),
-                        Notice.harmless(String.valueOf(e.getMessage())));
+                        AlertLine.harmless(String.valueOf(e.getMessage())));
             }
         }
     }

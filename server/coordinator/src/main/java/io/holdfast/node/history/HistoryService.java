@@ -10,12 +10,12 @@ import io.holdfast.node.api.HistoryApi;
 import io.holdfast.node.api.HistoryView;
 import io.holdfast.node.api.StatusView;
 import io.holdfast.node.api.StoreForecast;
-import io.holdfast.node.jobs.Protector;
-import io.holdfast.node.state.Catalogs;
-import io.holdfast.node.state.Owners;
-import io.holdfast.node.state.Peers;
-import io.holdfast.node.state.RecordView;
-import io.holdfast.node.view.Needs.Fact;
+import io.holdfast.node.jobs.DrProtectionMarker;
+import io.holdfast.node.state.CatalogResponses;
+import io.holdfast.node.state.ClientOwnership;
+import io.holdfast.node.state.PeerClients;
+import io.holdfast.node.state.StateQueries;
+import io.holdfast.node.view.HealthChecks.Fact;
 import io.holdfast.replication.state.ClusterState;
 import io.holdfast.replication.state.JobRecord;
 import io.holdfast.standard.Endpoint;
@@ -62,7 +62,7 @@ public final class HistoryService implements HistoryApi {
     private final Supplier<List<StatusView.Store>> stores;
     private final Supplier<Predicate<JobRecord>> proven;
     private final Predicate<ClusterState> forgottenProven;
-    private final Function<RecordView, Stream<Fact>> heard;
+    private final Function<StateQueries, Stream<Fact>> heard;
     private final Predicate<Site> isSilent;
     private final InstantSource clock;
     private final Map<Long, ReadDay> remembered = new ConcurrentHashMap<>();
@@ -84,7 +84,7 @@ public final class HistoryService implements HistoryApi {
             Supplier<List<StatusView.Store>> stores,
             Supplier<Predicate<JobRecord>> proven,
             Predicate<ClusterState> forgottenProven,
-            Function<RecordView, Stream<Fact>> heard,
+            Function<StateQueries, Stream<Fact>> heard,
             Predicate<Site> isSilent,
             InstantSource clock) {
         this.heard = heard;
@@ -102,10 +102,10 @@ public final class HistoryService implements HistoryApi {
     public static HistoryService of(
             Site site,
             Supplier<ClusterState> record,
-            Peers peers,
+            PeerClients peers,
             Supplier<List<StatusView.Store>> stores,
-            Protector protector,
-            Function<RecordView, Stream<Fact>> heard,
+            DrProtectionMarker marker,
+            Function<StateQueries, Stream<Fact>> heard,
             Predicate<Site> isSilent,
             InstantSource clock) {
         return new HistoryService(
@@ -113,8 +113,8 @@ public final class HistoryService implements HistoryApi {
                 record,
                 at -> peers.catalog(at, PATIENCE),
                 stores,
-                protector::shown,
-                protector::areForgottenShown,
+                marker::shown,
+                marker::areForgottenShown,
                 heard,
                 isSilent,
                 clock);
@@ -128,17 +128,17 @@ public final class HistoryService implements HistoryApi {
                     "Not a period: " + period.days() + " days",
                     "Ask for 1 to " + Period.MOST_DAYS);
         }
-        RecordView seen = lookup();
+        StateQueries seen = lookup();
         Instant now = clock.instant();
-        List<RecordView.Client> clients =
+        List<StateQueries.Client> clients =
                 (period.client() == null ? seen.clients() : List.of(seen.client(period.client())))
                         .stream().filter(client -> isVisible(seen.state(), client.id())).toList();
-        RecordView lookup =
+        StateQueries lookup =
                 clients.size() <= FEW
-                        ? seen.only(clients.stream().map(RecordView.Client::id).toList())
+                        ? seen.only(clients.stream().map(StateQueries.Client::id).toList())
                         : seen;
         Set<Endpoint> silent = new LinkedHashSet<>();
-        CompletableFuture<Optional<Tally>> summing =
+        CompletableFuture<Optional<DailyOutcomeTotals>> summing =
                 CompletableFuture.supplyAsync(
                         () ->
                                 first(
@@ -146,16 +146,16 @@ public final class HistoryService implements HistoryApi {
                                         silent,
                                         database -> tally(database, clients, period.days(), now)),
                         Thread::startVirtualThread);
-        Standings standings =
-                new Standings(
+        ClientRestorePoints standings =
+                new ClientRestorePoints(
                         lookup,
                         proven.get(),
                         forgottenProven.test(lookup.state()),
                         pieces(lookup, few(clients)),
                         heard.apply(lookup),
                         now);
-        Optional<Tally> sums = summing.join();
-        Tally tally = sums.orElseGet(() -> new Tally(clients, 0, 0));
+        Optional<DailyOutcomeTotals> sums = summing.join();
+        DailyOutcomeTotals tally = sums.orElseGet(() -> new DailyOutcomeTotals(clients, 0, 0));
         Optional<Site> silentSite =
                 Stream.of(Site.LOCAL, Site.DR)
                         .filter(other -> other != site && isSilent.test(other))
@@ -169,7 +169,7 @@ public final class HistoryService implements HistoryApi {
                                         .collect(Collectors.joining(", ")),
                 clients.stream()
                         .map(client -> standings.of(client, tally.of(client.id()), silentSite))
-                        .sorted(Standings.WORST_FIRST)
+                        .sorted(ClientRestorePoints.WORST_FIRST)
                         .toList(),
                 tally.days());
     }
@@ -178,11 +178,15 @@ public final class HistoryService implements HistoryApi {
     public List<StoreForecast> storeForecasts() {
         Instant now = clock.instant();
         Optional<List<StoreFill>> fills =
-                first(lookup(), new HashSet<>(), database -> database.fills(Growth.firstDay(now)));
+                first(
+                        lookup(),
+                        new HashSet<>(),
+                        database -> database.fills(CapacityForecaster.firstDay(now)));
         return stores.get().stream()
                 .map(store ->
-                        fills.map(all -> Growth.forecast(store, all, now))
-                                .orElseGet(() -> Growth.unknown(store, "no catalog answers")))
+                        fills.map(all -> CapacityForecaster.forecast(store, all, now))
+                                .orElseGet(() ->
+                                        CapacityForecaster.unknown(store, "no catalog answers")))
                 .toList();
     }
 
@@ -191,7 +195,7 @@ public final class HistoryService implements HistoryApi {
         return Caller.current()
                 .map(caller ->
                         caller.rights().may(Permission.VIEW)
-                                || Owners.owns(state, caller, client)
+                                || ClientOwnership.owns(state, caller, client)
                                 || state.resource(client)
                                         .filter(r ->
                                                 caller.rights().may(Permission.VIEW, r.resource()))
@@ -200,13 +204,13 @@ public final class HistoryService implements HistoryApi {
     }
 
     /** Refuses while this node has no record: that is not a cluster without clients. */
-    private RecordView lookup() {
-        RecordView lookup = Owners.seen(record.get());
+    private StateQueries lookup() {
+        StateQueries lookup = ClientOwnership.seen(record.get());
         var _ = lookup.mbr();
         return lookup;
     }
 
-    private Site nearest(RecordView lookup) {
+    private Site nearest(StateQueries lookup) {
         return site == Site.WITNESS ? lookup.state().epoch().site() : site;
     }
 
@@ -215,8 +219,8 @@ public final class HistoryService implements HistoryApi {
     }
 
     /** The first answer; whoever gives none is added to {@code silent}. */
-    private <T> Optional<T> first(RecordView lookup, Set<Endpoint> silent, Question<T> question) {
-        for (Endpoint at : Chronicle.databases(lookup, nearest(lookup))) {
+    private <T> Optional<T> first(StateQueries lookup, Set<Endpoint> silent, Question<T> question) {
+        for (Endpoint at : HistoryWriter.databases(lookup, nearest(lookup))) {
             try {
                 return Optional.of(question.ask(catalogs.apply(at)));
             } catch (RemoteException e) {
@@ -226,12 +230,12 @@ public final class HistoryService implements HistoryApi {
         return Optional.empty();
     }
 
-    private Tally tally(
-            CatalogHistory database, List<RecordView.Client> clients, int days, Instant now)
+    private DailyOutcomeTotals tally(
+            CatalogHistory database, List<StateQueries.Client> clients, int days, Instant now)
             throws RemoteException {
         long micros = now.toEpochMilli() * 1000;
         long today = CatalogHistory.day(micros);
-        Tally tally = new Tally(clients, today, days);
+        DailyOutcomeTotals tally = new DailyOutcomeTotals(clients, today, days);
         if (clients.isEmpty()) {
             return tally;
         }
@@ -249,7 +253,7 @@ public final class HistoryService implements HistoryApi {
     }
 
     /** Their ids; none when they are many. */
-    private static List<String> few(List<RecordView.Client> clients) {
+    private static List<String> few(List<StateQueries.Client> clients) {
         return clients.size() > FEW
                 ? List.of()
                 : clients.stream().map(client -> client.id().toString()).toList();
@@ -268,12 +272,12 @@ public final class HistoryService implements HistoryApi {
     }
 
     /** Of all catalogs of the nearest site; empty when one is silent. */
-    private Optional<Map<String, ClientPieces>> pieces(RecordView lookup, List<String> only) {
-        List<Endpoint> all = Peers.at(lookup, lookup.catalogAddresses(), nearest(lookup));
+    private Optional<Map<String, ClientPieces>> pieces(StateQueries lookup, List<String> only) {
+        List<Endpoint> all = PeerClients.at(lookup, lookup.catalogAddresses(), nearest(lookup));
         if (all.isEmpty()) {
             return Optional.empty();
         }
-        return Optional.of(Catalogs.ask(all, at -> catalogs.apply(at).piecesByClient(only)))
+        return Optional.of(CatalogResponses.ask(all, at -> catalogs.apply(at).piecesByClient(only)))
                 .filter(asked -> asked.silent().isEmpty())
                 .map(asked ->
                         asked.found().stream()

@@ -1,23 +1,23 @@
 package io.holdfast.node.jobs;
 
 import io.grpc.StatusRuntimeException;
-import io.holdfast.agent.orders.DomainMoves;
+import io.holdfast.agent.orders.DomainMoveOrders;
 import io.holdfast.agent.proto.v1.CertificatesGrpc;
 import io.holdfast.agent.proto.v1.DomainMove;
 import io.holdfast.agent.proto.v1.TellReply;
 import io.holdfast.agent.proto.v1.TellRequest;
 import io.holdfast.agent.service.CertificateService;
 import io.holdfast.node.api.ApiException;
-import io.holdfast.node.init.ClientDomain;
-import io.holdfast.node.init.RecordedKey;
-import io.holdfast.node.state.Peers;
-import io.holdfast.node.state.RecordView;
+import io.holdfast.node.init.AgentPublicKey;
+import io.holdfast.node.init.DomainMoveFields;
+import io.holdfast.node.state.PeerClients;
+import io.holdfast.node.state.StateQueries;
 import io.holdfast.replication.state.JobRecord;
 import io.holdfast.standard.ClientResource;
 import io.holdfast.standard.Resource;
 import io.holdfast.standard.Site;
 import io.holdfast.transport.wire.RemoteException;
-import io.holdfast.transport.wire.Wire;
+import io.holdfast.transport.wire.WireCodec;
 import java.time.Duration;
 import java.util.Optional;
 import java.util.concurrent.TimeUnit;
@@ -29,12 +29,12 @@ public final class DomainMoveDelivery {
     private DomainMoveDelivery() {}
 
     /** The client's newest move, if that leads to the domain that the client is recorded in. */
-    public static Optional<DomainMove> of(RecordView lookup, Resource client) {
-        return ClientDomain.move(client)
+    public static Optional<DomainMove> of(StateQueries lookup, Resource client) {
+        return DomainMoveFields.move(client)
                 .filter(move ->
                         lookup.client(client.id())
-                                .map(known -> Wire.bytes(lookup.key(known).domain()))
-                                .equals(Optional.of(DomainMoves.terms(move).getDomain())));
+                                .map(known -> WireCodec.bytes(lookup.key(known).domain()))
+                                .equals(Optional.of(DomainMoveOrders.terms(move).getDomain())));
     }
 
     /** Why the agent that gave this answer to a move still has the old domain's key, and what to do; empty when it has moved. */
@@ -50,20 +50,20 @@ public final class DomainMoveDelivery {
         if (reply.getDomain().isEmpty()) {
             // An agent of 0.2 does not tell its domain. It has the new one only if it was enrolled
             // after the move.
-            return RecordedKey.of(client, site)
-                    .flatMap(recorded -> DomainMoves.slotFor(move, recorded.key()))
+            return AgentPublicKey.of(client, site)
+                    .flatMap(recorded -> DomainMoveOrders.slotFor(move, recorded.key()))
                     .map(_ ->
                             new ApiException(
                                     ApiException.Kind.REFUSED,
                                     behind + "it is older than 0.3",
                                     "Upgrade the agent, or give it the key with: " + enrol));
         }
-        return reply.getDomain().equals(DomainMoves.terms(move).getDomain())
+        return reply.getDomain().equals(DomainMoveOrders.terms(move).getDomain())
                 ? Optional.empty()
                 : Optional.of(
                         new ApiException(
                                 ApiException.Kind.REFUSED,
-                                behind + AgentWords.line(reply.getMoveRefused()),
+                                behind + AgentReportLimits.line(reply.getMoveRefused()),
                                 "Give it the key with: " + enrol));
     }
 
@@ -72,7 +72,8 @@ public final class DomainMoveDelivery {
      *
      * @throws ApiException when the agent cannot follow it
      */
-    static void before(JobRecord job, RecordView lookup, Peers peers) throws RemoteException {
+    static void before(JobRecord job, StateQueries lookup, PeerClients peers)
+            throws RemoteException {
         Optional<Resource> client =
                 lookup.state()
                         .resource(job.client())
@@ -92,7 +93,7 @@ public final class DomainMoveDelivery {
                             .withDeadlineAfter(ANSWER.toMillis(), TimeUnit.MILLISECONDS)
                             .tell(TellRequest.newBuilder().setMove(move.get()).build());
         } catch (StatusRuntimeException e) {
-            throw AgentWords.refusal(e);
+            throw AgentReportLimits.refusal(e);
         }
         Site site =
                 ClientResource.of(client.orElseThrow()).drAddress().isPresent()

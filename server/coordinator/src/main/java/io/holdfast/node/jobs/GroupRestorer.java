@@ -1,20 +1,20 @@
 package io.holdfast.node.jobs;
 
 import io.holdfast.agent.proto.v1.SettingsPiece;
-import io.holdfast.common.Alarms;
-import io.holdfast.common.OneLine;
+import io.holdfast.common.LogSanitizer;
+import io.holdfast.common.SecurityAlarms;
 import io.holdfast.node.api.ApiException;
 import io.holdfast.node.api.Audit;
 import io.holdfast.node.api.GroupRestoreApi.DeviceResult;
 import io.holdfast.node.api.GroupRestoreApi.GroupRestore;
 import io.holdfast.node.api.GroupRestoreApi.GroupState;
 import io.holdfast.node.api.GroupRestoreApi.ReferenceBackup;
-import io.holdfast.node.jobs.GroupJob.Device;
+import io.holdfast.node.jobs.GroupRestoreJob.Device;
 import io.holdfast.node.state.ClusterLog;
-import io.holdfast.node.state.Peers;
-import io.holdfast.node.state.RecordView;
+import io.holdfast.node.state.PeerClients;
+import io.holdfast.node.state.StateQueries;
 import io.holdfast.replication.state.ClusterState;
-import io.holdfast.replication.state.Command;
+import io.holdfast.replication.state.StateCommand;
 import io.holdfast.standard.Deed;
 import io.holdfast.standard.Resource;
 import io.holdfast.transport.wire.RemoteException;
@@ -66,19 +66,19 @@ public final class GroupRestorer implements Runnable {
     private static final Duration LONGEST_PAUSE = Duration.ofMinutes(1);
     private static final long WRITE_NANOS = TimeUnit.SECONDS.toNanos(1);
 
-    private final Site site;
-    private final DeviceLine.Dial dial;
-    private final Alarms alarms;
+    private final ActiveSite site;
+    private final DeviceConnection.Factory dial;
+    private final SecurityAlarms alarms;
     private final Audit audit;
     private final InstantSource clock;
     private final Map<UUID, Pace> paces = new HashMap<>();
 
     /** The site that this node leads. */
-    interface Site {
+    interface ActiveSite {
         ClusterState state();
 
         /** @throws ApiException when it is not written, or not known to be */
-        void write(Command command);
+        void write(StateCommand command);
 
         /** Whether devices may be commanded now. */
         boolean commands();
@@ -91,7 +91,11 @@ public final class GroupRestorer implements Runnable {
     private record Pace(Instant next, Duration pause, Instant last) {}
 
     GroupRestorer(
-            Site site, DeviceLine.Dial dial, Alarms alarms, Audit audit, InstantSource clock) {
+            ActiveSite site,
+            DeviceConnection.Factory dial,
+            SecurityAlarms alarms,
+            Audit audit,
+            InstantSource clock) {
         this.site = site;
         this.dial = dial;
         this.alarms = alarms;
@@ -102,20 +106,20 @@ public final class GroupRestorer implements Runnable {
     /** Makes one for each leadership of a running node. */
     public static Supplier<Runnable> of(
             ClusterLog log,
-            Peers peers,
+            PeerClients peers,
             BooleanSupplier commands,
-            Alarms alarms,
+            SecurityAlarms alarms,
             Audit audit,
             InstantSource clock) {
-        Site site =
-                new Site() {
+        ActiveSite site =
+                new ActiveSite() {
                     @Override
                     public ClusterState state() {
                         return log.state();
                     }
 
                     @Override
-                    public void write(Command command) {
+                    public void write(StateCommand command) {
                         log.submit(command);
                     }
 
@@ -126,18 +130,19 @@ public final class GroupRestorer implements Runnable {
 
                     @Override
                     public SettingsPiece piece(UUID id) throws RemoteException {
-                        RecordView lookup = RecordView.in(log.state());
-                        return SettingsJobs.fetch(peers, lookup, peers.catalogRow(lookup, id));
+                        StateQueries lookup = StateQueries.in(log.state());
+                        return DeviceSettingsJobs.fetch(
+                                peers, lookup, peers.catalogRow(lookup, id));
                     }
                 };
-        return () -> new GroupRestorer(site, DeviceLine.over(peers), alarms, audit, clock);
+        return () -> new GroupRestorer(site, DeviceConnection.over(peers), alarms, audit, clock);
     }
 
     /** Does what is due, for the oldest job first. Blocks for as long as their passes take. */
     @Override
     public void run() {
         try {
-            for (GroupJob job : GroupJob.all(site.state()).reversed()) {
+            for (GroupRestoreJob job : GroupRestoreJob.all(site.state()).reversed()) {
                 if (!job.state().hasEnded() && mayWork()) {
                     advance(now(job));
                 }
@@ -155,11 +160,11 @@ public final class GroupRestorer implements Runnable {
         return site.commands() && site.state().draining().isEmpty();
     }
 
-    private GroupJob now(GroupJob job) {
-        return GroupJob.find(site.state(), job.id()).orElse(job);
+    private GroupRestoreJob now(GroupRestoreJob job) {
+        return GroupRestoreJob.find(site.state(), job.id()).orElse(job);
     }
 
-    private void advance(GroupJob job) throws InterruptedException {
+    private void advance(GroupRestoreJob job) throws InterruptedException {
         boolean lapsed = micros() > job.terms().lapsesMicros();
         Optional<String> revoked = job.revoked(site.state());
         if (revoked.isPresent()) {
@@ -174,7 +179,7 @@ public final class GroupRestorer implements Runnable {
             if (!paces.containsKey(job.id())) {
                 site.write(
                         job.write(
-                                new GroupJob.Course(
+                                new GroupRestoreJob.Progress(
                                         GroupState.RUNNING, job.course().leaders() + 1, 0)));
                 Instant now = clock.instant();
                 paces.put(
@@ -192,7 +197,7 @@ public final class GroupRestorer implements Runnable {
         }
     }
 
-    private void passIfDue(GroupJob job, Pace pace) throws InterruptedException {
+    private void passIfDue(GroupRestoreJob job, Pace pace) throws InterruptedException {
         if (clock.instant().isBefore(pace.next())) {
             return;
         }
@@ -218,9 +223,9 @@ public final class GroupRestorer implements Runnable {
     private record Visited(int place, Device device) {}
 
     /** Tries each open device, unless the job is stopped meanwhile. @return whether it has tried all */
-    private boolean pass(GroupJob job, List<Device> devices) throws InterruptedException {
-        DeviceVisits visits =
-                new DeviceVisits(
+    private boolean pass(GroupRestoreJob job, List<Device> devices) throws InterruptedException {
+        DeviceRestoreSteps visits =
+                new DeviceRestoreSteps(
                         job,
                         job.terms().references().stream().map(this::carry).toList(),
                         dial,
@@ -247,7 +252,7 @@ public final class GroupRestorer implements Runnable {
                         && revocations() == revocations) {
                     int place = due.removeFirst();
                     Device device = devices.get(place);
-                    RecordView lookup = RecordView.in(site.state());
+                    StateQueries lookup = StateQueries.in(site.state());
                     var _ = done.submit(() -> new Visited(place, visits.visit(lookup, device)));
                     underWay++;
                 }
@@ -260,7 +265,7 @@ public final class GroupRestorer implements Runnable {
                     underWay--;
                     Visited visited = next.get();
                     devices.set(visited.place(), visited.device());
-                    changed.set(visited.place() / GroupJob.PAGE);
+                    changed.set(visited.place() / GroupRestoreJob.PAGE);
                 }
                 if (System.nanoTime() - written >= WRITE_NANOS) {
                     write(job, devices, changed);
@@ -281,7 +286,7 @@ public final class GroupRestorer implements Runnable {
     }
 
     /** Whether the job's resource is as it was: the only change that others make is to cancel it. */
-    private boolean goesOn(GroupJob job) {
+    private boolean goesOn(GroupRestoreJob job) {
         return mayWork()
                 && job.state() == GroupState.RUNNING
                 && site.state()
@@ -290,20 +295,20 @@ public final class GroupRestorer implements Runnable {
                         .isPresent();
     }
 
-    private DeviceVisits.Carried carry(ReferenceBackup reference) {
+    private DeviceRestoreSteps.LoadedReference carry(ReferenceBackup reference) {
         try {
-            return new DeviceVisits.Carried(site.piece(reference.piece()), "");
+            return new DeviceRestoreSteps.LoadedReference(site.piece(reference.piece()), "");
         } catch (RemoteException | ApiException e) {
-            return new DeviceVisits.Carried(
+            return new DeviceRestoreSteps.LoadedReference(
                     null,
                     "The backup of "
                             + reference.client()
                             + " cannot be read: "
-                            + AgentWords.line(e.getMessage()));
+                            + AgentReportLimits.line(e.getMessage()));
         }
     }
 
-    private void write(GroupJob job, List<Device> devices, BitSet pages) {
+    private void write(GroupRestoreJob job, List<Device> devices, BitSet pages) {
         pages.stream().forEach(page -> site.write(job.writePage(page, devices)));
         pages.clear();
     }
@@ -313,7 +318,7 @@ public final class GroupRestorer implements Runnable {
      *
      * @param untried what is said of a device whose turn never came
      */
-    private void end(GroupJob job, String untried) {
+    private void end(GroupRestoreJob job, String untried) {
         if (!job.isWhole(site.state())) {
             job.removal(site.state()).forEach(site::write);
             return;
@@ -328,7 +333,7 @@ public final class GroupRestorer implements Runnable {
         BitSet changed = new BitSet();
         IntStream.range(0, devices.size())
                 .filter(place -> !devices.get(place).equals(before.get(place)))
-                .forEach(place -> changed.set(place / GroupJob.PAGE));
+                .forEach(place -> changed.set(place / GroupRestoreJob.PAGE));
         write(job, devices, changed);
         GroupState state =
                 job.state() != GroupState.RUNNING
@@ -336,10 +341,11 @@ public final class GroupRestorer implements Runnable {
                         : devices.stream().allMatch(device -> device.result().isGood())
                                 ? GroupState.COMPLETE
                                 : GroupState.INCOMPLETE;
-        site.write(job.write(new GroupJob.Course(state, job.course().leaders(), micros())));
+        site.write(
+                job.write(new GroupRestoreJob.Progress(state, job.course().leaders(), micros())));
         paces.remove(job.id());
         tell(now(job).view(site.state(), false));
-        GroupJob.all(site.state()).stream()
+        GroupRestoreJob.all(site.state()).stream()
                 .filter(old ->
                         old.state().hasEnded() && old.terms().dryRun() == job.terms().dryRun())
                 .skip(KEPT)
@@ -371,7 +377,7 @@ public final class GroupRestorer implements Runnable {
                         + job.state()
                         + ": "
                         + job.summary();
-        LOG.info("Group restore to {}: {}", OneLine.of(job.to()), detail);
+        LOG.info("Group restore to {}: {}", LogSanitizer.of(job.to()), detail);
         audit.note(
                 new Deed(
                         job.by(),

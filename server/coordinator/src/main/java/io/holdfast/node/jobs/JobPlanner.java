@@ -12,10 +12,10 @@ import io.holdfast.agent.proto.v1.TicketBody;
 import io.holdfast.agent.proto.v1.Told;
 import io.holdfast.chunk.ChunkId;
 import io.holdfast.node.api.ApiException;
-import io.holdfast.node.state.Owners;
-import io.holdfast.node.state.Peers;
-import io.holdfast.node.state.RecordView;
-import io.holdfast.node.state.RecordView.Client;
+import io.holdfast.node.state.ClientOwnership;
+import io.holdfast.node.state.PeerClients;
+import io.holdfast.node.state.StateQueries;
+import io.holdfast.node.state.StateQueries.Client;
 import io.holdfast.replication.state.ClusterState;
 import io.holdfast.replication.state.JobRecord;
 import io.holdfast.standard.BackupRules;
@@ -35,7 +35,7 @@ import io.holdfast.standard.Retention;
 import io.holdfast.standard.Site;
 import io.holdfast.standard.Source;
 import io.holdfast.standard.Uuid7;
-import io.holdfast.transport.wire.Wire;
+import io.holdfast.transport.wire.WireCodec;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Base64;
@@ -105,31 +105,31 @@ public final class JobPlanner {
      *
      * @throws ApiException when an address does not resolve at the active site, or the key is gone
      */
-    public static void requirePossible(RecordView lookup, RecordView.Client client, Job job) {
+    public static void requirePossible(StateQueries lookup, StateQueries.Client client, Job job) {
         job.pairs()
                 .forEach(pair -> {
                     lookup.physical(pair.input());
                     lookup.physical(pair.output());
-                    NamedSources.ordered(lookup, pair.input());
+                    NamedSourcePlanner.ordered(lookup, pair.input());
                 });
         var _ = lookup.key(client);
     }
 
     /** A backup of a client's own sources into a new piece. */
-    public static Job backup(RecordView lookup, Client client, UUID job, UUID piece) {
+    public static Job backup(StateQueries lookup, Client client, UUID job, UUID piece) {
         return backup(
                 lookup, client, client.view().sourcePath(), client.view().parts(), job, piece);
     }
 
     /** A backup of all of {@code source} into a new piece. */
     public static Job backup(
-            RecordView lookup, Client client, String source, UUID job, UUID piece) {
+            StateQueries lookup, Client client, String source, UUID job, UUID piece) {
         return backup(lookup, client, source, List.of(), job, piece);
     }
 
     /** @param parts absolute paths in {@code source} and named sources, to which the backup keeps; none for all of it */
     static Job backup(
-            RecordView lookup,
+            StateQueries lookup,
             Client client,
             String source,
             List<String> parts,
@@ -235,26 +235,28 @@ public final class JobPlanner {
             params.add(DRY_RUN);
         }
         if (Source.isNamed(folder) && !Source.parse(folder).isTree()) {
-            NamedSources.requireRestorable(row, from, include, Source.parse(folder));
+            NamedSourcePlanner.requireRestorable(row, from, include, Source.parse(folder));
         }
         if (numericOwners) {
             params.add(NUMERIC_OWNERS);
         }
-        if (Owners.haveAsked(job, target.id()) && !folder.equals(row.root())) {
+        if (ClientOwnership.haveAsked(job, target.id()) && !folder.equals(row.root())) {
             // A data owner's copy would bring back, for all users, programs that were mended since.
             params.add(UNPRIVILEGED);
         }
-        List<String> wanted = NamedSources.wanted(row, folder, from, inPiece(row.root(), include));
+        List<String> wanted =
+                NamedSourcePlanner.wanted(row, folder, from, inPiece(row.root(), include));
         if (from != null && !from.isEmpty()) {
             params.add(new KeyValue(FROM, from));
         }
         wanted.forEach(path -> params.add(new KeyValue("include", path)));
-        Shrinkage.lacking(row, wanted.isEmpty() && from != null ? List.of(from) : wanted)
+        MissingSourceDetector.lacking(
+                        row, wanted.isEmpty() && from != null ? List.of(from) : wanted)
                 .forEach(path -> params.add(new KeyValue(WITHOUT, path)));
         if (grant != null) {
             params.add(new KeyValue(GRANT, grant));
         }
-        Identifier output = NamedSources.output(target.view().address(), folder, params);
+        Identifier output = NamedSourcePlanner.output(target.view().address(), folder, params);
         return new Job(job, Optional.empty(), List.of(new Job.Pair(input, output)));
     }
 
@@ -312,7 +314,7 @@ public final class JobPlanner {
      * the site that keeps longer lets it go.
      */
     public static CatalogRecord row(
-            RecordView lookup, JobRecord job, long sizeBytes, Map<String, String> more) {
+            StateQueries lookup, JobRecord job, long sizeBytes, Map<String, String> more) {
         Client client = clientOf(lookup, job);
         PolicyResource policy = lookup.policy(client);
         Job.Pair pair = job.job().pairs().getFirst();
@@ -338,7 +340,7 @@ public final class JobPlanner {
                 client.id(),
                 client.view().name(),
                 Source.place(pair.input()),
-                NamedSources.type(pair.input(), job.level()),
+                NamedSourcePlanner.type(pair.input(), job.level()),
                 client.view().owner(),
                 location(job.job()).toString(),
                 job.openedMicros(),
@@ -358,7 +360,7 @@ public final class JobPlanner {
     }
 
     /** Where alone a piece is kept, as the end of a message about reading it; empty when both sites have it. */
-    public static String keptOnly(RecordView lookup, UUID piece) {
+    public static String keptOnly(StateQueries lookup, UUID piece) {
         return lookup.keeper(piece)
                 .map(site ->
                         ". Only site "
@@ -368,19 +370,19 @@ public final class JobPlanner {
     }
 
     /** The order to the client's agent, with every address as it is dialled now. */
-    static JobOrder backupOrder(RecordView lookup, JobRecord job, RequestContext context) {
+    static JobOrder backupOrder(StateQueries lookup, JobRecord job, RequestContext context) {
         Job.Pair pair = job.job().pairs().getFirst();
         Chunking chunking = lookup.mbr().chunking();
         CatalogRecord row = row(lookup, job, 0, Map.of());
         BackupRules rules = clientOf(lookup, job).view().rules();
         return JobOrder.newBuilder()
                 .setContext(context)
-                .setJob(Wire.bytes(job.id()))
+                .setJob(WireCodec.bytes(job.id()))
                 .setInput(lookup.physical(pair.input()).toString())
                 .setOutput(lookup.physical(pair.output()).toString())
                 .setBackup(
                         BackupOrder.newBuilder()
-                                .setPiece(Wire.bytes(row.piece()))
+                                .setPiece(WireCodec.bytes(row.piece()))
                                 .setLevel(job.level())
                                 .setChunking(
                                         io.holdfast.agent.proto.v1.Chunking.newBuilder()
@@ -394,7 +396,8 @@ public final class JobPlanner {
                                                 .flatMap(p ->
                                                         below(
                                                                 pair.input().location(),
-                                                                NamedSources.paths(pair.input()),
+                                                                NamedSourcePlanner.paths(
+                                                                        pair.input()),
                                                                 p))
                                                 .toList())
                                 .setExcludeCaches(rules.excludeCaches())
@@ -403,9 +406,9 @@ public final class JobPlanner {
                                 .setRunAfter(rules.runAfter().orElse(""))
                                 .setRunSeconds((int) rules.runLimit().toSeconds())
                                 .setBytesPerSecond(rules.bandwidth().orElse(0L))
-                                .addAllNamed(NamedSources.ordered(lookup, pair.input()))
-                                .setBefore(NamedSources.before(lookup.state(), job))
-                                .addAllMounted(Shrinkage.mounted(lookup.state(), job)))
+                                .addAllNamed(NamedSourcePlanner.ordered(lookup, pair.input()))
+                                .setBefore(NamedSourcePlanner.before(lookup.state(), job))
+                                .addAllMounted(MissingSourceDetector.mounted(lookup.state(), job)))
                 .build();
     }
 
@@ -470,7 +473,7 @@ public final class JobPlanner {
 
     /** The order to the target's agent. It reads where the piece is kept. */
     static JobOrder restoreOrder(
-            RecordView lookup,
+            StateQueries lookup,
             JobRecord job,
             CatalogRecord row,
             ChunkId header,
@@ -478,8 +481,8 @@ public final class JobPlanner {
         Job.Pair pair = job.job().pairs().getFirst();
         RestoreOrder.Builder restore =
                 RestoreOrder.newBuilder()
-                        .setPiece(Wire.bytes(row.piece()))
-                        .setPieceHeader(Wire.bytes(header))
+                        .setPiece(WireCodec.bytes(row.piece()))
+                        .setPieceHeader(WireCodec.bytes(header))
                         .setTarget(pair.output().location())
                         .setTold(told(row))
                         .addAllInclude(includes(pair.output()))
@@ -489,8 +492,8 @@ public final class JobPlanner {
                                 lookup.state()
                                         .revokedSince()
                                         .test(row.client(), row.backupTimeMicros()))
-                        .setElsewhere(NamedSources.isFromElsewhere(row, job))
-                        .addAllOwnSource(NamedSources.ownAtTarget(lookup, row, job))
+                        .setElsewhere(NamedSourcePlanner.isFromElsewhere(row, job))
+                        .addAllOwnSource(NamedSourcePlanner.ownAtTarget(lookup, row, job))
                         .setDryRun(pair.output().params().contains(DRY_RUN));
         restore.setTrusted(
                 pair.output().has("trusted")
@@ -499,7 +502,7 @@ public final class JobPlanner {
         pair.output().param(GRANT).ifPresent(grant -> restore.setGrant(grant(grant)));
         return JobOrder.newBuilder()
                 .setContext(context)
-                .setJob(Wire.bytes(job.id()))
+                .setJob(WireCodec.bytes(job.id()))
                 .setInput(lookup.physicalToRead(pair.input(), row.piece()).toString())
                 .setOutput(lookup.physical(shown(pair.output())).toString())
                 .setRestore(restore)
@@ -515,7 +518,7 @@ public final class JobPlanner {
     }
 
     /** The agent that does a job: the head of its client's identifier, as dialled now. */
-    public static Endpoint agentOf(RecordView lookup, JobRecord job) {
+    public static Endpoint agentOf(StateQueries lookup, JobRecord job) {
         Job.Pair pair = job.job().pairs().getFirst();
         Identifier own = job.kind().equals("backup") ? pair.input() : pair.output();
         return lookup.physical(own).endpoint();
@@ -525,7 +528,7 @@ public final class JobPlanner {
         return values(output, "include");
     }
 
-    static Client clientOf(RecordView lookup, JobRecord job) {
+    static Client clientOf(StateQueries lookup, JobRecord job) {
         return lookup.client(job.client())
                 .orElseThrow(() ->
                         new ApiException(
@@ -554,7 +557,7 @@ public final class JobPlanner {
     }
 
     /** The present dedup domain of a piece's client, for a ticket to read. Only the piece's header says which one it was sealed in. */
-    public static DomainKeyResource keyOf(RecordView lookup, CatalogRecord row) {
+    public static DomainKeyResource keyOf(StateQueries lookup, CatalogRecord row) {
         return lookup.client(row.client())
                 .map(lookup::key)
                 .orElseThrow(() ->
@@ -568,8 +571,8 @@ public final class JobPlanner {
                                 "Create the client again under the same id"));
     }
 
-    /** What the agent of a backup may do with the storage: all but for whom it is signed ({@link Peers}). */
-    static TicketBody.Builder backupTicket(RecordView lookup, JobRecord job) {
+    /** What the agent of a backup may do with the storage: all but for whom it is signed ({@link PeerClients}). */
+    static TicketBody.Builder backupTicket(StateQueries lookup, JobRecord job) {
         Client client = clientOf(lookup, job);
         CatalogRecord row = row(lookup, job, 0, Map.of());
         List<JobRecord> before = known(lookup.state(), job).toList();
@@ -587,12 +590,14 @@ public final class JobPlanner {
                         Purpose.BACKUP,
                         before.stream().map(j -> j.pieceHeader().orElseThrow()).toList())
                 .setMaxBytes(
-                        Quota.of(lookup, client, job.openedMicros())
+                        ClientUploadQuota.of(lookup, client, job.openedMicros())
                                 .map(quota -> quota.left(client.view().name()))
                                 .orElse(
                                         MAX_JOB_BYTES
-                                                + 4 * newest)) // bounded numbers: see AgentWords
-                .setPiece(Wire.bytes(row.piece()))
+                                                + 4
+                                                        * newest)) // bounded numbers: see
+                                                                   // AgentReportLimits
+                .setPiece(WireCodec.bytes(row.piece()))
                 .setFields(fields(row));
     }
 
@@ -619,17 +624,17 @@ public final class JobPlanner {
     private static TicketBody.Builder ticket(
             UUID job, Client client, UUID domain, Purpose purpose, List<ChunkId> pieces) {
         return TicketBody.newBuilder()
-                .setJob(Wire.bytes(job))
-                .setClient(Wire.bytes(client.id()))
+                .setJob(WireCodec.bytes(job))
+                .setClient(WireCodec.bytes(client.id()))
                 .setAgent(client.id().toString())
                 .setPurpose(purpose)
-                .setDomain(Wire.bytes(domain))
-                .setPieces(Wire.bytes(pieces));
+                .setDomain(WireCodec.bytes(domain))
+                .setPieces(WireCodec.bytes(pieces));
     }
 
     private static PieceFields fields(CatalogRecord row) {
         return PieceFields.newBuilder()
-                .setClient(Wire.bytes(row.client()))
+                .setClient(WireCodec.bytes(row.client()))
                 .setClientName(row.clientName())
                 .setDataPiece(row.dataPiece())
                 .setType(row.type())

@@ -11,19 +11,19 @@ import io.holdfast.agent.proto.v1.MediaAgentGrpc;
 import io.holdfast.agent.proto.v1.Outcome;
 import io.holdfast.agent.proto.v1.TicketBody;
 import io.holdfast.catalog.CatalogRow;
-import io.holdfast.common.Alarms;
+import io.holdfast.common.SecurityAlarms;
 import io.holdfast.node.api.ApiException;
 import io.holdfast.node.api.JobView;
 import io.holdfast.node.state.ClusterLog;
-import io.holdfast.node.state.Peers;
-import io.holdfast.node.state.RecordView;
+import io.holdfast.node.state.PeerClients;
+import io.holdfast.node.state.StateQueries;
 import io.holdfast.replication.state.JobRecord;
 import io.holdfast.replication.state.JobState;
 import io.holdfast.standard.Endpoint;
 import io.holdfast.standard.Identifier;
 import io.holdfast.standard.Source;
 import io.holdfast.transport.wire.RemoteException;
-import io.holdfast.transport.wire.Wire;
+import io.holdfast.transport.wire.WireCodec;
 import java.time.Duration;
 import java.util.Iterator;
 import java.util.Map;
@@ -47,7 +47,7 @@ import org.slf4j.LoggerFactory;
  * forget it. An order is rebuilt from what stands in Raft, so a new leader attaches to jobs that are
  * under way. One virtual thread for each job; at most {@value #MAX_RUNNING} are ordered at a time,
  * and {@value #PART} of one client. A job whose agent does not stop when asked, or says nothing any more, is
- * ended here without it ({@link Patience}): no agent holds up the cluster. A job takes its slot only when its agent
+ * ended here without it ({@link AgentTimeouts}): no agent holds up the cluster. A job takes its slot only when its agent
  * answers: dead ones cost the others nothing, or ten seconds for each {@value #MAX_CALLED} whose machines are silent, too.
  */
 public final class JobRunner implements AutoCloseable {
@@ -71,11 +71,11 @@ public final class JobRunner implements AutoCloseable {
     private static final Duration RETRY_PAUSE = Duration.ofMillis(500);
 
     private final ClusterLog log;
-    private final Peers peers;
-    private final JobJournal journal;
-    private final Alarms alarms;
-    private final JobEnds ends;
-    private final SettingsJobs settings;
+    private final PeerClients peers;
+    private final JobProgressTracker journal;
+    private final SecurityAlarms alarms;
+    private final JobFinalizer ends;
+    private final DeviceSettingsJobs settings;
     private final Map<UUID, Follower> running = new ConcurrentHashMap<>();
 
     /** Left to the next leader. */
@@ -109,7 +109,7 @@ public final class JobRunner implements AutoCloseable {
 
     /** Who follows one job. */
     private static final class Follower {
-        final Patience patience = new Patience(System.nanoTime());
+        final AgentTimeouts patience = new AgentTimeouts(System.nanoTime());
 
         /** Taken by whoever ends the job: the agent's outcome, or this node without it. */
         final AtomicBoolean ends = new AtomicBoolean();
@@ -146,15 +146,16 @@ public final class JobRunner implements AutoCloseable {
     }
 
     /** @param alarms told of agents that report what is not so */
-    public JobRunner(ClusterLog log, Peers peers, JobJournal journal, Alarms alarms) {
-        this(log, peers, journal, alarms, JobEnds.LOST_AFTER, () -> AGENT_LOST_AFTER);
+    public JobRunner(
+            ClusterLog log, PeerClients peers, JobProgressTracker journal, SecurityAlarms alarms) {
+        this(log, peers, journal, alarms, JobFinalizer.LOST_AFTER, () -> AGENT_LOST_AFTER);
     }
 
     JobRunner(
             ClusterLog log,
-            Peers peers,
-            JobJournal journal,
-            Alarms alarms,
+            PeerClients peers,
+            JobProgressTracker journal,
+            SecurityAlarms alarms,
             Duration lostAfter,
             Supplier<Duration> overtakenAfter) {
         this.overtakenAfter = overtakenAfter;
@@ -162,8 +163,8 @@ public final class JobRunner implements AutoCloseable {
         this.peers = peers;
         this.journal = journal;
         this.alarms = alarms;
-        this.ends = new JobEnds(log, peers, journal, alarms, lostAfter);
-        this.settings = new SettingsJobs(peers, journal, alarms);
+        this.ends = new JobFinalizer(log, peers, journal, alarms, lostAfter);
+        this.settings = new DeviceSettingsJobs(peers, journal, alarms);
     }
 
     /** This node leads the active site from now on: takes over every open job. */
@@ -224,17 +225,17 @@ public final class JobRunner implements AutoCloseable {
     }
 
     private void tellToStop(JobRecord job, CancelRequest.Reason reason) throws RemoteException {
-        Endpoint agent = JobPlanner.agentOf(RecordView.in(log.state()), job);
+        Endpoint agent = JobPlanner.agentOf(StateQueries.in(log.state()), job);
         try {
             peers.agent(agent, job.client(), Duration.ofSeconds(10))
                     .cancel(
                             CancelRequest.newBuilder()
                                     .setContext(peers.context())
-                                    .setJob(Wire.bytes(job.id()))
+                                    .setJob(WireCodec.bytes(job.id()))
                                     .setReason(reason)
                                     .build());
         } catch (StatusRuntimeException e) {
-            throw AgentWords.refusal(e);
+            throw AgentReportLimits.refusal(e);
         }
     }
 
@@ -244,7 +245,7 @@ public final class JobRunner implements AutoCloseable {
 
         for (Map.Entry<UUID, Follower> entry : running.entrySet()) {
             Follower follower = entry.getValue();
-            Optional<Patience.Verdict> verdict = follower.patience.verdict(System.nanoTime());
+            Optional<AgentTimeouts.Verdict> verdict = follower.patience.verdict(System.nanoTime());
             Optional<JobRecord> job =
                     log.state().job(entry.getKey()).filter(j -> j.state() == JobState.OPEN);
             if (verdict.isEmpty() || job.isEmpty() || !follower.ends.compareAndSet(false, true)) {
@@ -256,12 +257,12 @@ public final class JobRunner implements AutoCloseable {
         }
     }
 
-    private void endWithout(JobRecord job, Patience.Verdict verdict, Follower follower) {
+    private void endWithout(JobRecord job, AgentTimeouts.Verdict verdict, Follower follower) {
         LOG.warn("Job {} of {}: {}", job.id(), ends.subject(job), verdict.why());
         try {
             String message =
                     verdict.state() == JobState.CHECKPOINTED
-                            ? Checkpoints.message(job, log.state().draining())
+                            ? JobDrainPlanner.message(job, log.state().draining())
                             : "";
             journal.error(job.id(), verdict.why());
             ends.commitEnd(
@@ -387,9 +388,10 @@ public final class JobRunner implements AutoCloseable {
                     log.refusedBy("catalog of job " + id, e);
                     return;
                 }
-                ends.refuse(record.get(), RecordView.in(log.state()).readable("" + e.getMessage()));
+                ends.refuse(
+                        record.get(), StateQueries.in(log.state()).readable("" + e.getMessage()));
                 return;
-            } catch (Overtaken e) {
+            } catch (HigherEpoch e) {
                 // Which epoch it is, only nodes say, and they are asked all the time.
                 if (System.nanoTime() - follower.silentSince > overtakenAfter.get().toNanos()) {
                     refuseOvertaken(record.get(), e);
@@ -402,7 +404,7 @@ public final class JobRunner implements AutoCloseable {
                 Thread.sleep(RETRY_PAUSE);
             } catch (RemoteException e) {
                 long silent = System.nanoTime() - follower.silentSince;
-                Optional<String> notConnected = AgentWords.connectFailure(e);
+                Optional<String> notConnected = AgentReportLimits.connectFailure(e);
                 boolean unreached = !follower.hasBegun && notConnected.isPresent();
                 if (silent
                         > (unreached && follower.failsFast
@@ -414,9 +416,9 @@ public final class JobRunner implements AutoCloseable {
                             "The agent did not answer for "
                                     + TimeUnit.NANOSECONDS.toSeconds(silent)
                                     + " s at "
-                                    + JobPlanner.agentOf(RecordView.in(log.state()), record.get())
+                                    + JobPlanner.agentOf(StateQueries.in(log.state()), record.get())
                                     + ": "
-                                    + RecordView.in(log.state())
+                                    + StateQueries.in(log.state())
                                             .readable(notConnected.orElse("" + e.getMessage()))
                                     + ". Start the agent, then run the job again");
                     return;
@@ -440,7 +442,7 @@ public final class JobRunner implements AutoCloseable {
         Context before = follower.preparing.attach();
         try {
             preparation.prepare(job, line -> journal.line(job.id(), line));
-            DomainMoveDelivery.before(job, RecordView.in(log.state()), peers);
+            DomainMoveDelivery.before(job, StateQueries.in(log.state()), peers);
         } catch (ApiException | RemoteException e) {
             if (!follower.patience.wasAsked()) {
                 throw e;
@@ -454,7 +456,7 @@ public final class JobRunner implements AutoCloseable {
                 tellToStop(job, stopped.get());
             } catch (RemoteException.Refused e) {
                 if (e.stale()) {
-                    throw new Overtaken(e);
+                    throw new HigherEpoch(e);
                 }
                 throw e;
             }
@@ -483,7 +485,7 @@ public final class JobRunner implements AutoCloseable {
 
     /** A refusal is an answer: the order will meet it, too. */
     private void requireAnswer(JobRecord job) throws RemoteException {
-        Endpoint agent = JobPlanner.agentOf(RecordView.in(log.state()), job);
+        Endpoint agent = JobPlanner.agentOf(StateQueries.in(log.state()), job);
         try {
             var _ =
                     peers.agent(agent, job.client(), CALL)
@@ -492,7 +494,7 @@ public final class JobRunner implements AutoCloseable {
                                             .setContext(peers.context())
                                             .build());
         } catch (StatusRuntimeException e) {
-            RemoteException remote = AgentWords.refusal(e);
+            RemoteException remote = AgentReportLimits.refusal(e);
             if (!(remote instanceof RemoteException.Refused)) {
                 throw remote;
             }
@@ -515,16 +517,16 @@ public final class JobRunner implements AutoCloseable {
     }
 
     /** The agent says that it has obeyed a higher epoch. */
-    private static final class Overtaken extends RuntimeException {
-        Overtaken(RemoteException.Refused cause) {
+    private static final class HigherEpoch extends RuntimeException {
+        HigherEpoch(RemoteException.Refused cause) {
             super(cause.getMessage(), cause);
         }
     }
 
-    private void refuseOvertaken(JobRecord job, Overtaken e) throws InterruptedException {
+    private void refuseOvertaken(JobRecord job, HigherEpoch e) throws InterruptedException {
         String message =
                 "The agent obeys an epoch that no node of the cluster knows: " + e.getMessage();
-        alarms.raise(ends.subject(job), Alarms.FOREIGN_EPOCH, message);
+        alarms.raise(ends.subject(job), SecurityAlarms.FOREIGN_EPOCH, message);
         ends.refuse(job, message + ". Look at that machine; then install its agent anew");
     }
 
@@ -548,7 +550,7 @@ public final class JobRunner implements AutoCloseable {
         String message =
                 "The agent says again that a planned move has stopped its backup, and there is"
                         + " none";
-        alarms.raise(ends.subject(job), Alarms.FALSE_REPORT, message);
+        alarms.raise(ends.subject(job), SecurityAlarms.FALSE_REPORT, message);
         return said.toBuilder().setState(Outcome.State.FAILED).setMessage(message).build();
     }
 
@@ -574,8 +576,8 @@ public final class JobRunner implements AutoCloseable {
 
     private Outcome order(JobRecord job, Follower follower)
             throws RemoteException, InterruptedException {
-        RecordView lookup = RecordView.in(log.state());
-        if (SettingsJobs.isOf(job)) {
+        StateQueries lookup = StateQueries.in(log.state());
+        if (DeviceSettingsJobs.isOf(job)) {
             return settings.run(lookup, job);
         }
         JobOrder order = orderOf(lookup, job);
@@ -597,10 +599,11 @@ public final class JobRunner implements AutoCloseable {
                 follower.patience.heard(System.nanoTime());
                 switch (event.getEventCase()) {
                     case PROGRESS ->
-                            journal.progress(job.id(), AgentWords.brief(event.getProgress()));
-                    case LOG -> journal.line(job.id(), AgentWords.brief(event.getLog()));
+                            journal.progress(
+                                    job.id(), AgentReportLimits.brief(event.getProgress()));
+                    case LOG -> journal.line(job.id(), AgentReportLimits.brief(event.getLog()));
                     case OUTCOME -> {
-                        Outcome outcome = AgentWords.brief(event.getOutcome());
+                        Outcome outcome = AgentReportLimits.brief(event.getOutcome());
                         journal.progress(job.id(), outcome.getTotals());
                         return outcome;
                     }
@@ -617,9 +620,9 @@ public final class JobRunner implements AutoCloseable {
                             + " without outcome",
                     null);
         } catch (StatusRuntimeException e) {
-            RemoteException remote = AgentWords.refusal(e);
+            RemoteException remote = AgentReportLimits.refusal(e);
             if (remote instanceof RemoteException.Refused refused && refused.stale()) {
-                throw new Overtaken(refused);
+                throw new HigherEpoch(refused);
             }
             if (heard && !(remote instanceof RemoteException.Refused)) {
                 throw new Followed(remote);
@@ -633,12 +636,12 @@ public final class JobRunner implements AutoCloseable {
         }
     }
 
-    private JobOrder orderOf(RecordView lookup, JobRecord job) throws RemoteException {
+    private JobOrder orderOf(StateQueries lookup, JobRecord job) throws RemoteException {
         if (job.kind().equals("backup")) {
             JobOrder order = JobPlanner.backupOrder(lookup, job, peers.context());
             return withTicket(
                     order,
-                    OlderPieces.into(
+                    BasePieceLookup.into(
                             JobPlanner.backupTicket(lookup, job), lookup, peers, job.client()),
                     order.getOutput());
         }

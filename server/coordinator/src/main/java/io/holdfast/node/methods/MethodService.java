@@ -1,9 +1,9 @@
 package io.holdfast.node.methods;
 
 import io.grpc.Context;
-import io.holdfast.agent.packages.Manifest;
+import io.holdfast.agent.packages.MethodRollout;
 import io.holdfast.agent.packages.PackageFolder;
-import io.holdfast.agent.packages.Rollout;
+import io.holdfast.agent.packages.PackageManifest;
 import io.holdfast.agent.proto.v1.LogLine;
 import io.holdfast.agent.proto.v1.PushReply;
 import io.holdfast.agent.proto.v1.PushRequest;
@@ -11,7 +11,7 @@ import io.holdfast.agent.proto.v1.QueryReply;
 import io.holdfast.agent.proto.v1.QueryRequest;
 import io.holdfast.chunk.StoreException;
 import io.holdfast.chunk.proto.v2.Part;
-import io.holdfast.common.OneLine;
+import io.holdfast.common.LogSanitizer;
 import io.holdfast.node.api.ApiException;
 import io.holdfast.node.api.MethodApi;
 import io.holdfast.node.api.MethodApi.Check;
@@ -19,10 +19,10 @@ import io.holdfast.node.api.Moment;
 import io.holdfast.node.config.NodeConfig;
 import io.holdfast.node.jobs.JobPlanner;
 import io.holdfast.node.jobs.JobRunner;
-import io.holdfast.node.state.Peers;
-import io.holdfast.node.state.RecordView;
-import io.holdfast.node.state.RecordView.Client;
-import io.holdfast.node.state.Tempo;
+import io.holdfast.node.state.IdleBackoff;
+import io.holdfast.node.state.PeerClients;
+import io.holdfast.node.state.StateQueries;
+import io.holdfast.node.state.StateQueries.Client;
 import io.holdfast.replication.state.ClusterState;
 import io.holdfast.replication.state.JobRecord;
 import io.holdfast.standard.Endpoint;
@@ -86,7 +86,7 @@ public final class MethodService implements MethodApi, JobRunner.Preparation, Au
     private static final int AT_ONCE = 16;
 
     /** The other nodes, as this one sees them now. */
-    public interface Fellows {
+    public interface Peers {
         /** Those that answer and keep packages. */
         List<MethodApi> others();
 
@@ -95,7 +95,7 @@ public final class MethodService implements MethodApi, JobRunner.Preparation, Au
     }
 
     /** An agent's last round, with the statements and the client of that time. */
-    private record Visit(String digest, long clientVersion, Instant at, Duration pause) {
+    private record LastRound(String digest, long clientVersion, Instant at, Duration pause) {
         /** A clock that was set back puts no round off. */
         boolean isOld(Instant now) {
             return Duration.between(at, now).abs().compareTo(pause) >= 0;
@@ -108,11 +108,11 @@ public final class MethodService implements MethodApi, JobRunner.Preparation, Au
     private final Site site;
     private final String location;
     private final Supplier<ClusterState> record;
-    private final Peers peers;
-    private final Fellows fellows;
+    private final PeerClients peers;
+    private final Peers fellows;
     private final InstantSource clock;
-    private final Shelf shelf;
-    private final Map<UUID, Visit> visits = new ConcurrentHashMap<>();
+    private final PackageReplica packages;
+    private final Map<UUID, LastRound> visits = new ConcurrentHashMap<>();
     private final Set<UUID> visiting = ConcurrentHashMap.newKeySet();
     private final Map<Key, Check> checks = new ConcurrentHashMap<>();
     private final Map<Key, Check> failures = new ConcurrentHashMap<>();
@@ -125,8 +125,8 @@ public final class MethodService implements MethodApi, JobRunner.Preparation, Au
             NodeConfig config,
             Mbr mbr,
             Supplier<ClusterState> record,
-            Peers peers,
-            Fellows fellows,
+            PeerClients peers,
+            Peers fellows,
             InstantSource clock) {
         this.node = config.node();
         this.site = config.site();
@@ -135,13 +135,15 @@ public final class MethodService implements MethodApi, JobRunner.Preparation, Au
         this.peers = peers;
         this.fellows = fellows;
         this.clock = clock;
-        this.shelf = new Shelf(config.data().resolve(mbr.methodFolder()), fellows::others, clock);
+        this.packages =
+                new PackageReplica(
+                        config.data().resolve(mbr.methodFolder()), fellows::others, clock);
     }
 
     /** The methods that an agent has built in, or can be brought. */
     public static Set<String> available(ClusterState state) {
         Set<String> names = new HashSet<>(Source.BUILT_IN);
-        Statements.in(state).rollouts().values().stream()
+        MethodStatements.in(state).rollouts().values().stream()
                 .filter(rollout -> rollout.current().isPresent() || rollout.next().isPresent())
                 .forEach(rollout -> names.add(rollout.name()));
         return names;
@@ -155,8 +157,8 @@ public final class MethodService implements MethodApi, JobRunner.Preparation, Au
         if (failures.isEmpty() || !fellows.looksAfterAgents()) {
             return List.of();
         }
-        RecordView lookup = RecordView.in(record.get());
-        Set<String> methods = Statements.in(lookup.state()).rollouts().keySet();
+        StateQueries lookup = StateQueries.in(record.get());
+        Set<String> methods = MethodStatements.in(lookup.state()).rollouts().keySet();
         failures.keySet()
                 .removeIf(key ->
                         !methods.contains(key.method())
@@ -171,10 +173,11 @@ public final class MethodService implements MethodApi, JobRunner.Preparation, Au
 
     // ---------------------------------------------------------------- one agent
 
-    private Pusher.Result push(Client client, Endpoint address, String method, Statements said)
+    private MethodPusher.Result push(
+            Client client, Endpoint address, String method, MethodStatements said)
             throws InterruptedException {
-        Pusher.Agent agent =
-                new Pusher.Agent() {
+        MethodPusher.Agent agent =
+                new MethodPusher.Agent() {
                     @Override
                     public QueryReply query(QueryRequest.Builder request) {
                         return peers.agent(address, client.id(), TO_ANSWER)
@@ -191,14 +194,18 @@ public final class MethodService implements MethodApi, JobRunner.Preparation, Au
         Lock turn = turns.computeIfAbsent(client.id(), _ -> new ReentrantLock());
         while (!turn.tryLock(1, TimeUnit.SECONDS)) {
             if (Context.current().isCancelled()) {
-                return new Pusher.Result(
-                        Optional.empty(), Optional.of(Pusher.STOPPED), true, List.of(), List.of());
+                return new MethodPusher.Result(
+                        Optional.empty(),
+                        Optional.of(MethodPusher.STOPPED),
+                        true,
+                        List.of(),
+                        List.of());
             }
         }
         BooleanSupplier wanted =
                 () ->
                         !Context.current().isCancelled()
-                                && Statements.in(record.get())
+                                && MethodStatements.in(record.get())
                                         .rollout(method)
                                         .equals(said.rollout(method));
         try {
@@ -206,14 +213,14 @@ public final class MethodService implements MethodApi, JobRunner.Preparation, Au
                     client,
                     method,
                     said,
-                    new Pusher(agent, client.id(), method, said, shelf, wanted).run());
+                    new MethodPusher(agent, client.id(), method, said, packages, wanted).run());
         } finally {
             turn.unlock();
         }
     }
 
-    private Pusher.Result noted(
-            Client client, String method, Statements said, Pusher.Result result) {
+    private MethodPusher.Result noted(
+            Client client, String method, MethodStatements said, MethodPusher.Result result) {
         Key key = new Key(client.id(), method);
         Check now = check(client, method, result, List.of());
         Check before = said.rollouts().containsKey(method) ? checks.put(key, now) : null;
@@ -231,7 +238,8 @@ public final class MethodService implements MethodApi, JobRunner.Preparation, Au
         return result;
     }
 
-    private Check check(Client client, String method, Pusher.Result result, List<String> steps) {
+    private Check check(
+            Client client, String method, MethodPusher.Result result, List<String> steps) {
         return new Check(
                 client.view().name(),
                 site.word(),
@@ -243,25 +251,25 @@ public final class MethodService implements MethodApi, JobRunner.Preparation, Au
     }
 
     /** The agent itself comes first, because its methods may need the new one. */
-    private static List<String> inOrder(List<String> methods, Statements said) {
+    private static List<String> inOrder(List<String> methods, MethodStatements said) {
         return Stream.concat(
-                        Stream.of(Manifest.AGENT).filter(said.rollouts()::containsKey),
+                        Stream.of(PackageManifest.AGENT).filter(said.rollouts()::containsKey),
                         methods.stream())
                 .distinct()
                 .toList();
     }
 
     /** Asks for the methods that a client needs, and for those that its agent has besides. A silent one is dialled once. */
-    private Map<String, Pusher.Result> pushAll(Client client, Endpoint address, Statements said)
-            throws InterruptedException {
-        Map<String, Pusher.Result> results = new LinkedHashMap<>();
+    private Map<String, MethodPusher.Result> pushAll(
+            Client client, Endpoint address, MethodStatements said) throws InterruptedException {
+        Map<String, MethodPusher.Result> results = new LinkedHashMap<>();
         Deque<String> left = new ArrayDeque<>(inOrder(client.view().methods(), said));
         while (!left.isEmpty()) {
             String method = left.removeFirst();
             if (!results.containsKey(method)) {
-                Optional<Pusher.Result> silence =
+                Optional<MethodPusher.Result> silence =
                         results.values().stream().filter(r -> r.steps().isEmpty()).findFirst();
-                Pusher.Result result =
+                MethodPusher.Result result =
                         silence.isPresent()
                                 ? noted(client, method, said, silence.get())
                                 : push(client, address, method, said);
@@ -269,7 +277,7 @@ public final class MethodService implements MethodApi, JobRunner.Preparation, Au
                 result.installed().stream().filter(said.rollouts()::containsKey).forEach(left::add);
             }
         }
-        if (results.values().stream().noneMatch(Pusher.Result::passing)) {
+        if (results.values().stream().noneMatch(MethodPusher.Result::passing)) {
             // It neither needs nor has the others any more.
             said.rollouts().keySet().stream()
                     .filter(method -> !results.containsKey(method))
@@ -284,8 +292,8 @@ public final class MethodService implements MethodApi, JobRunner.Preparation, Au
     @Override
     public void prepare(JobRecord job, Consumer<LogLine> log)
             throws RemoteException, InterruptedException {
-        Statements said = Statements.in(record.get());
-        RecordView lookup = RecordView.in(record.get());
+        MethodStatements said = MethodStatements.in(record.get());
+        StateQueries lookup = StateQueries.in(record.get());
         Optional<Client> client = lookup.client(job.client()).filter(c -> !c.view().isDevice());
         if (said.all().isEmpty() || client.isEmpty()) {
             return;
@@ -293,7 +301,7 @@ public final class MethodService implements MethodApi, JobRunner.Preparation, Au
         Job.Pair pair = job.job().pairs().getFirst();
         Identifier own = job.kind().equals("backup") ? pair.input() : pair.output();
         for (String method : inOrder(Source.methodsOf(own), said)) {
-            Pusher.Result result =
+            MethodPusher.Result result =
                     push(client.get(), JobPlanner.agentOf(lookup, job), method, said);
             if (!said.rollouts().containsKey(method)) {
                 continue; // nothing could be pushed, and the order says what is wrong
@@ -303,7 +311,7 @@ public final class MethodService implements MethodApi, JobRunner.Preparation, Au
                 continue;
             }
             String problem = "Method " + method + ": " + result.problem().get();
-            if (result.version().isPresent() || method.equals(Manifest.AGENT)) {
+            if (result.version().isPresent() || method.equals(PackageManifest.AGENT)) {
                 log.accept(line(LogLine.Level.WARNING, problem));
             } else if (result.passing()) {
                 throw new RemoteException.Unavailable(problem, null);
@@ -323,18 +331,18 @@ public final class MethodService implements MethodApi, JobRunner.Preparation, Au
     // ---------------------------------------------------------------- by itself
 
     /** Begins to look after this node's packages, and the agents of its site. */
-    public void start(Tempo tempo) {
+    public void start(IdleBackoff backoff) {
         if (site != Site.WITNESS) {
-            every(tempo, () -> shelf.level(Statements.in(record.get()).packages()));
-            every(tempo, this::round);
+            every(backoff, () -> packages.level(MethodStatements.in(record.get()).packages()));
+            every(backoff, this::round);
         }
     }
 
-    private void every(Tempo tempo, Callable<?> round) {
+    private void every(IdleBackoff backoff, Callable<?> round) {
         threads.execute(() -> {
             while (true) {
                 try {
-                    tempo.rest(ROUND, CALM);
+                    backoff.rest(ROUND, CALM);
                     if (record.get().isSeeded()) {
                         round.call();
                     }
@@ -350,7 +358,7 @@ public final class MethodService implements MethodApi, JobRunner.Preparation, Au
     /** @return the visits that it begins */
     List<Future<?>> round() {
         ClusterState state = record.get();
-        Statements said = Statements.in(state);
+        MethodStatements said = MethodStatements.in(state);
         if (said.all().isEmpty() || !fellows.looksAfterAgents()) {
             // When its turn comes again, it asks all anew.
             visits.clear();
@@ -358,11 +366,11 @@ public final class MethodService implements MethodApi, JobRunner.Preparation, Au
             return List.of();
         }
         visits.keySet().removeIf(id -> state.resource(id).isEmpty());
-        RecordView lookup = RecordView.in(state);
+        StateQueries lookup = StateQueries.in(state);
         List<Future<?>> begun = new ArrayList<>();
         for (Client client : lookup.clients()) {
             long version = state.resource(client.id()).orElseThrow().version();
-            Visit last = visits.get(client.id());
+            LastRound last = visits.get(client.id());
             boolean due =
                     last == null
                             || !last.digest().equals(said.digest())
@@ -387,13 +395,15 @@ public final class MethodService implements MethodApi, JobRunner.Preparation, Au
         try {
             dialling.acquire();
             try {
-                Statements said =
-                        Statements.in(record.get()); // of now: the wait may have been long
-                visits.put(client.id(), new Visit(said.digest(), version, clock.instant(), SOON));
+                MethodStatements said =
+                        MethodStatements.in(record.get()); // of now: the wait may have been long
+                visits.put(
+                        client.id(), new LastRound(said.digest(), version, clock.instant(), SOON));
                 if (pushAll(client, address, said).values().stream()
-                        .noneMatch(Pusher.Result::passing)) {
+                        .noneMatch(MethodPusher.Result::passing)) {
                     visits.put(
-                            client.id(), new Visit(said.digest(), version, clock.instant(), EVERY));
+                            client.id(),
+                            new LastRound(said.digest(), version, clock.instant(), EVERY));
                 }
             } finally {
                 dialling.release();
@@ -414,16 +424,16 @@ public final class MethodService implements MethodApi, JobRunner.Preparation, Au
 
     @Override
     public Repository methods(@Nullable String name) {
-        RecordView lookup = RecordView.in(record.get());
+        StateQueries lookup = StateQueries.in(record.get());
         checks.keySet()
                 .removeIf(key ->
                         lookup.client(key.client()).filter(c -> !c.view().retired()).isEmpty());
         return new Repository(
                 node,
                 location,
-                Statements.in(lookup.state()).packages().stream()
-                        .map(Rollout.Item::sha256)
-                        .filter(shelf.folder()::has)
+                MethodStatements.in(lookup.state()).packages().stream()
+                        .map(MethodRollout.Item::sha256)
+                        .filter(packages.folder()::has)
                         .toList(),
                 checks.values().stream()
                         .filter(c -> name == null ? c.problem() != null : c.method().equals(name))
@@ -432,7 +442,7 @@ public final class MethodService implements MethodApi, JobRunner.Preparation, Au
 
     @Override
     public Part packagePart(PartAt place) {
-        Path file = shelf.folder().file(place.sha256());
+        Path file = packages.folder().file(place.sha256());
         try {
             String content =
                     Base64.getEncoder().encodeToString(PackageFolder.part(file, place.offset()));
@@ -449,11 +459,11 @@ public final class MethodService implements MethodApi, JobRunner.Preparation, Au
     public Received uploadPackage(Part part) {
         try {
             if (part.offset() == 0) {
-                shelf.prove(part.sha256());
+                packages.prove(part.sha256());
             }
             byte[] content = Base64.getDecoder().decode(part.content());
             return new Received(
-                    shelf.folder().receive(part.sha256(), part.bytes(), part.offset(), content));
+                    packages.folder().receive(part.sha256(), part.bytes(), part.offset(), content));
         } catch (IllegalArgumentException | StoreException.Corrupt e) {
             throw new ApiException(
                     ApiException.Kind.USAGE,
@@ -469,8 +479,8 @@ public final class MethodService implements MethodApi, JobRunner.Preparation, Au
 
     @Override
     public List<Check> pushMethods(Push push) {
-        Client client = RecordView.in(record.get()).client(push.client());
-        Statements said = Statements.in(record.get());
+        Client client = StateQueries.in(record.get()).client(push.client());
+        MethodStatements said = MethodStatements.in(record.get());
         Endpoint address =
                 address(client)
                         .orElseThrow(() ->
@@ -485,7 +495,11 @@ public final class MethodService implements MethodApi, JobRunner.Preparation, Au
         if (name != null && !said.rollouts().containsKey(name)) {
             throw new ApiException(
                     ApiException.Kind.NOT_FOUND,
-                    "Node " + node + " knows no package of method '" + OneLine.of(name, 40) + "'",
+                    "Node "
+                            + node
+                            + " knows no package of method '"
+                            + LogSanitizer.of(name, 40)
+                            + "'",
                     "See: holdfast method list");
         }
         try {

@@ -5,11 +5,11 @@ import io.holdfast.chunk.ChunkStore;
 import io.holdfast.chunk.PieceHeader;
 import io.holdfast.chunk.StoreException;
 import io.holdfast.node.config.NodeConfig;
-import io.holdfast.node.config.OwnStore;
-import io.holdfast.node.init.ClusterFiles;
+import io.holdfast.node.config.NodeStoreBinding;
+import io.holdfast.node.init.ClusterFolderLayout;
 import io.holdfast.node.init.MbrKeys;
-import io.holdfast.node.stores.PieceRows;
-import io.holdfast.node.stores.RecordCopy;
+import io.holdfast.node.stores.CatalogRowBuilder;
+import io.holdfast.node.stores.StateBackupFile;
 import io.holdfast.replication.state.ClusterState;
 import io.holdfast.standard.FormatException;
 import io.holdfast.standard.MbrFormat;
@@ -27,14 +27,15 @@ final class RecoveryCheck {
     private RecoveryCheck() {}
 
     /** Tells the run what is wrong, and one step. */
-    static void play(NodeConfig node, Sandbox sandbox, RehearsalRun run)
+    static void play(NodeConfig node, RehearsalSandbox sandbox, RehearsalRun run)
             throws IOException, CatalogException, InterruptedException {
         try {
             String text = TextFiles.decode(Files.readAllBytes(node.mbr()));
             var _ =
                     MbrFormat.parse(
                             text,
-                            ClusterFiles.readPublicKey(node.identity().resolve("cluster-pub.pem")));
+                            ClusterFolderLayout.readPublicKey(
+                                    node.identity().resolve("cluster-pub.pem")));
             if (MbrKeys.in(text).isEmpty()) {
                 run.gap(
                         "The MBR "
@@ -45,10 +46,10 @@ final class RecoveryCheck {
         } catch (IOException | FormatException e) {
             run.problem("The MBR " + node.mbr() + " is not usable: " + e.getMessage());
         }
-        Optional<RecordCopy> copy =
-                RecordCopy.read(
-                        new OwnStore(node).folder(),
-                        ClusterFiles.readClusterKey(node.identity()),
+        Optional<StateBackupFile> copy =
+                StateBackupFile.read(
+                        new NodeStoreBinding(node).folder(),
+                        ClusterFolderLayout.readClusterKey(node.identity()),
                         run::problem);
         if (copy.isEmpty()) {
             run.problem(
@@ -62,21 +63,21 @@ final class RecoveryCheck {
     }
 
     /** Tells the run when the store, by this copy of the record, gives less than the catalog has. @return what it gives, for people */
-    static String rows(ClusterState copy, Site site, Sandbox sandbox, RehearsalRun run)
+    static String rows(ClusterState copy, Site site, RehearsalSandbox sandbox, RehearsalRun run)
             throws IOException, CatalogException, InterruptedException {
-        PieceRows rows = new PieceRows(copy);
+        CatalogRowBuilder rows = new CatalogRowBuilder(copy);
         long same = 0;
-        for (ChunkStore.Tailed frame : sandbox.pieces()) {
+        for (ChunkStore.TailEntry frame : sandbox.pieces()) {
             sandbox.requireGoingOn();
             try {
-                PieceRows.Found found =
+                CatalogRowBuilder.Found found =
                         rows.next(PieceHeader.parse(sandbox.view().read(frame.id())));
                 boolean listed =
                         sandbox.catalog()
                                 .get(found.row().piece())
                                 .filter(p -> p.row().header().equals(frame.id()))
                                 .isPresent();
-                same += listed && found.kind() != PieceRows.Kind.LEFT_BEHIND ? 1 : 0;
+                same += listed && found.kind() != CatalogRowBuilder.Kind.LEFT_BEHIND ? 1 : 0;
             } catch (StoreException.Missing | StoreException.Corrupt e) {
                 run.problem("A recovery could not read the header of a backup: " + e.getMessage());
             }

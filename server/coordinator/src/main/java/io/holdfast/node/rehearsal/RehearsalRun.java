@@ -13,7 +13,7 @@ import io.holdfast.catalog.CatalogDatabase;
 import io.holdfast.catalog.CatalogException;
 import io.holdfast.catalog.CatalogPiece;
 import io.holdfast.catalog.CatalogRow;
-import io.holdfast.common.OneLine;
+import io.holdfast.common.LogSanitizer;
 import io.holdfast.modeswitch.SiteConfig;
 import io.holdfast.node.api.ApiException;
 import io.holdfast.node.api.Counts;
@@ -22,21 +22,21 @@ import io.holdfast.node.api.Moment;
 import io.holdfast.node.api.RehearsalCoverage;
 import io.holdfast.node.api.RehearsalView;
 import io.holdfast.node.api.StepView;
-import io.holdfast.node.jobs.AgentWords;
+import io.holdfast.node.jobs.AgentReportLimits;
 import io.holdfast.node.jobs.JobPlanner;
-import io.holdfast.node.state.RecordView;
-import io.holdfast.node.state.RecordView.Client;
-import io.holdfast.node.view.Views;
+import io.holdfast.node.state.StateQueries;
+import io.holdfast.node.state.StateQueries.Client;
+import io.holdfast.node.view.ApiViews;
 import io.holdfast.replication.state.ClusterState;
-import io.holdfast.replication.state.Command;
 import io.holdfast.replication.state.JobRecord;
+import io.holdfast.replication.state.StateCommand;
 import io.holdfast.standard.Endpoint;
 import io.holdfast.standard.Epoch;
 import io.holdfast.standard.Identifier;
 import io.holdfast.transport.tls.PeerIdentity;
-import io.holdfast.transport.wire.Errors;
 import io.holdfast.transport.wire.RemoteException;
-import io.holdfast.transport.wire.Wire;
+import io.holdfast.transport.wire.RpcErrors;
+import io.holdfast.transport.wire.WireCodec;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -55,7 +55,7 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * One rehearsal in an open {@link Sandbox}: mode switch, rewriting, first write, sample restores, and
+ * One rehearsal in an open {@link RehearsalSandbox}: mode switch, rewriting, first write, sample restores, and
  * what was measured. What goes wrong is a finding, not an exception, but for an interruption. For one
  * thread.
  */
@@ -145,7 +145,7 @@ final class RehearsalRun {
      *
      * @param production the node's own catalog, asked about rows that the copy lacks
      */
-    void play(Sandbox sandbox, CatalogDatabase production)
+    void play(RehearsalSandbox sandbox, CatalogDatabase production)
             throws IOException, CatalogException, InterruptedException {
         ClusterState before = sandbox.tail().materialize();
         List<JobRecord> protectedJobs =
@@ -164,16 +164,16 @@ final class RehearsalRun {
         step("snapshot", "log entry " + snapshot.entries() + ", " + snapshot.pieces() + " pieces");
 
         commandNanos = System.nanoTime();
-        SandboxSite site = new SandboxSite(sandbox.place(), config, this::step);
+        SandboxFailover site = new SandboxFailover(sandbox.place(), config, this::step);
         sandboxLineage = site.lineage();
         ClusterState active = site.promote(before.epoch(), startMicros);
         sandboxEpoch = active.epoch();
-        var _ = site.write(new Command.AuditNote("rehearsal", "first write", id.toString()));
+        var _ = site.write(new StateCommand.AuditNote("rehearsal", "first write", id.toString()));
         writable = sinceCommand();
         step("first write", "acknowledged in the sandbox");
 
-        RecordView lookup = RecordView.in(active);
-        RequestContext context = Wire.rehearsal(sandbox.cluster(), active.epoch());
+        StateQueries lookup = StateQueries.in(active);
+        RequestContext context = WireCodec.rehearsal(sandbox.cluster(), active.epoch());
         greet(sandbox, lookup, context);
         rewrite(lookup);
         step("rewriting", Counts.of(clients.size(), "client"));
@@ -214,11 +214,11 @@ final class RehearsalRun {
     }
 
     /** Asks every agent of this site whether it is there; all at once. */
-    private void greet(Sandbox sandbox, RecordView lookup, RequestContext context)
+    private void greet(RehearsalSandbox sandbox, StateQueries lookup, RequestContext context)
             throws InterruptedException {
         Map<UUID, Endpoint> asked = new HashMap<>();
         for (Client client : lookup.clients()) {
-            if (RecordView.suspension(client.view(), config.site()).isEmpty()) {
+            if (StateQueries.suspension(client.view(), config.site()).isEmpty()) {
                 lookup.at(client.view().address(), config.site())
                         .ifPresent(at -> asked.put(client.id(), at));
             }
@@ -233,7 +233,10 @@ final class RehearsalRun {
                                 answering.put(client, at);
                             }
                         } catch (StatusRuntimeException e) {
-                            LOG.info("Agent {} does not answer: {}", at, Errors.of(e).getMessage());
+                            LOG.info(
+                                    "Agent {} does not answer: {}",
+                                    at,
+                                    RpcErrors.of(e).getMessage());
                         }
                     }));
         }
@@ -241,14 +244,14 @@ final class RehearsalRun {
     }
 
     private static RehearsalGrpc.RehearsalBlockingStub agent(
-            Sandbox sandbox, Endpoint at, UUID client, Duration limit) {
+            RehearsalSandbox sandbox, Endpoint at, UUID client, Duration limit) {
         return RehearsalGrpc.newBlockingStub(
                         sandbox.channels().channel(at, PeerIdentity.AGENT, client.toString()))
                 .withDeadlineAfter(limit.toMillis(), TimeUnit.MILLISECONDS);
     }
 
     /** Resolves every identifier as it would be dialled in the new epoch. */
-    private void rewrite(RecordView lookup) {
+    private void rewrite(StateQueries lookup) {
         List<Client> sorted =
                 lookup.clients().stream()
                         .sorted(
@@ -257,9 +260,9 @@ final class RehearsalRun {
                         .toList();
         for (Client client : sorted) {
             boolean critical = client.view().critical();
-            Optional<String> suspended = RecordView.suspension(client.view(), config.site());
+            Optional<String> suspended = StateQueries.suspension(client.view(), config.site());
             List<IdentifierView> identifiers =
-                    Views.identifiers(lookup, client).stream().map(lookup::view).toList();
+                    ApiViews.identifiers(lookup, client).stream().map(lookup::view).toList();
             String refused =
                     identifiers.stream()
                             .map(IdentifierView::refusal)
@@ -304,7 +307,7 @@ final class RehearsalRun {
     }
 
     /** Whether an order for a backup can be made: device, catalog and dedup domain are there. */
-    private boolean orderable(RecordView lookup, Client client) {
+    private boolean orderable(StateQueries lookup, Client client) {
         try {
             var _ = lookup.key(client);
             var _ = lookup.device(client);
@@ -322,7 +325,7 @@ final class RehearsalRun {
 
     /** The catalog rows of pieces that the record shows as protected; one that is not there is named. */
     private List<CatalogRow> restorable(
-            Sandbox sandbox, CatalogDatabase production, List<JobRecord> jobs)
+            RehearsalSandbox sandbox, CatalogDatabase production, List<JobRecord> jobs)
             throws IOException, CatalogException, InterruptedException {
         List<CatalogRow> rows = new ArrayList<>();
         for (JobRecord job : jobs) {
@@ -355,7 +358,7 @@ final class RehearsalRun {
     }
 
     /** The newest piece of each client, critical ones first; then the newest of the others. None that a thief may have made. */
-    private List<CatalogRow> chosen(RecordView lookup, List<CatalogRow> rows) {
+    private List<CatalogRow> chosen(StateQueries lookup, List<CatalogRow> rows) {
         BiPredicate<UUID, Long> revoked = lookup.state().revokedSince();
         List<CatalogRow> newest =
                 rows.stream()
@@ -385,7 +388,7 @@ final class RehearsalRun {
     // ---------------------------------------------------------------- samples
 
     private RehearsalView.Sample sample(
-            Sandbox sandbox, RecordView lookup, RequestContext context, CatalogRow row)
+            RehearsalSandbox sandbox, StateQueries lookup, RequestContext context, CatalogRow row)
             throws IOException, InterruptedException {
         String why = "no agent that holds its key answers";
         for (Client holder : holders(lookup, row)) {
@@ -395,9 +398,9 @@ final class RehearsalRun {
                 if (e.code() != ErrorDetail.Code.FULL && e.code() != ErrorDetail.Code.REFUSED) {
                     return broken(row, holder, String.valueOf(e.getMessage()));
                 }
-                why = AgentWords.line(e.getMessage());
+                why = AgentReportLimits.line(e.getMessage());
             } catch (RemoteException e) {
-                why = AgentWords.line(e.getMessage());
+                why = AgentReportLimits.line(e.getMessage());
             } catch (ApiException e) {
                 why = e.getMessage();
             }
@@ -412,7 +415,7 @@ final class RehearsalRun {
     }
 
     /** The agent that can open a piece, if it answers: its own client's. */
-    private List<Client> holders(RecordView lookup, CatalogRow row) {
+    private List<Client> holders(StateQueries lookup, CatalogRow row) {
         return lookup.clients().stream()
                 .filter(c -> answering.containsKey(c.id()))
                 .filter(c -> c.id().equals(row.record().client()))
@@ -420,8 +423,8 @@ final class RehearsalRun {
     }
 
     private RehearsalView.Sample restored(
-            Sandbox sandbox,
-            RecordView lookup,
+            RehearsalSandbox sandbox,
+            StateQueries lookup,
             RequestContext context,
             CatalogRow row,
             Client holder)
@@ -433,7 +436,7 @@ final class RehearsalRun {
         SampleOrder order =
                 SampleOrder.newBuilder()
                         .setContext(context)
-                        .setSample(Wire.bytes(sample))
+                        .setSample(WireCodec.bytes(sample))
                         .setTicket(
                                 sandbox.ticket(
                                         JobPlanner.readTicket(
@@ -449,8 +452,8 @@ final class RehearsalRun {
                                                 dialled.params(),
                                                 dialled.location())
                                         .toString())
-                        .setPiece(Wire.bytes(row.piece()))
-                        .setPieceHeader(Wire.bytes(row.header()))
+                        .setPiece(WireCodec.bytes(row.piece()))
+                        .setPieceHeader(WireCodec.bytes(row.header()))
                         .setTold(JobPlanner.told(row.record()))
                         .build();
         long atOrder = sinceCommand();
@@ -475,7 +478,7 @@ final class RehearsalRun {
                                 + " s, and is not asked again",
                         e);
             }
-            throw AgentWords.refusal(e);
+            throw AgentReportLimits.refusal(e);
         }
         long took = sinceCommand() - atOrder;
         if (firstByte == null) {
@@ -492,12 +495,12 @@ final class RehearsalRun {
                         "A database of client "
                                 + holder.view().name()
                                 + ": "
-                                + AgentWords.quoted(said));
+                                + AgentReportLimits.quoted(said));
             }
             if (databases.size() < Math.max(1, MAX_DATABASES / pieces)) {
                 databases.add(
                         new RehearsalView.Database(
-                                OneLine.of(dump.getSource(), 100), dump.getResult().name()));
+                                LogSanitizer.of(dump.getSource(), 100), dump.getResult().name()));
             }
         }
         return new RehearsalView.Sample(
@@ -506,18 +509,18 @@ final class RehearsalRun {
                 row.record().dataPiece(),
                 "RESTORED",
                 holder.view().name(),
-                AgentWords.count(reply.getFiles()),
-                AgentWords.count(reply.getBytes()),
-                AgentWords.count(reply.getChunks()),
+                AgentReportLimits.count(reply.getFiles()),
+                AgentReportLimits.count(reply.getBytes()),
+                AgentReportLimits.count(reply.getChunks()),
                 Math.clamp(reply.getMillis(), 0, took),
-                found(row, wrong.stream().map(AgentWords::quoted).toList()),
+                found(row, wrong.stream().map(AgentReportLimits::quoted).toList()),
                 databases);
     }
 
     /** Adds what is wrong with a sample to the problems; returns what its own part of the report says. */
     private List<String> found(CatalogRow row, List<String> wrong) {
         int most = Math.clamp(MAX_ALL_PROBLEMS / Math.max(1, pieces), 1, MAX_SAMPLE_PROBLEMS);
-        List<String> kept = wrong.stream().limit(most).map(AgentWords::line).toList();
+        List<String> kept = wrong.stream().limit(most).map(AgentReportLimits::line).toList();
         kept.forEach(p ->
                 problem(
                         "Data piece "
@@ -543,11 +546,12 @@ final class RehearsalRun {
                 found(row, List.of(message)));
     }
 
-    private RehearsalView.Sample framed(Sandbox sandbox, CatalogRow row)
+    private RehearsalView.Sample framed(RehearsalSandbox sandbox, CatalogRow row)
             throws IOException, InterruptedException {
         long from = System.nanoTime();
-        FrameCheck.Result found =
-                FrameCheck.of(sandbox, row.header(), System.nanoTime() + share().toNanos());
+        FrameIntegrityCheck.Result found =
+                FrameIntegrityCheck.of(
+                        sandbox, row.header(), System.nanoTime() + share().toNanos());
         if (!found.whole()) {
             gap(
                     "Data piece "

@@ -1,8 +1,8 @@
 /**
  * A failover that is played in a sandbox at DR while the local site goes on.
  *
- * <p>{@code Rehearsals} keeps order among them, {@code RehearsalRun} plays one in a {@code Sandbox}, and {@code
- * FrameCheck} proves that production was not touched.
+ * <p>{@code RehearsalRunner} keeps order among them, {@code RehearsalRun} plays one in a {@code RehearsalSandbox}, and {@code
+ * FrameIntegrityCheck} proves that production was not touched.
  */
 @NullMarked
 package io.holdfast.node.rehearsal;

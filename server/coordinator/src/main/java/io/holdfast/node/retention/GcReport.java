@@ -14,18 +14,18 @@ import io.holdfast.node.api.GcPlanView;
 import io.holdfast.node.api.GcView;
 import io.holdfast.node.api.Moment;
 import io.holdfast.node.state.ClusterLog;
-import io.holdfast.node.state.Peers;
-import io.holdfast.node.state.RecordView;
-import io.holdfast.node.stores.StoreCollectors;
-import io.holdfast.node.stores.StoreCollectors.Seen;
+import io.holdfast.node.state.PeerClients;
+import io.holdfast.node.state.StateQueries;
+import io.holdfast.node.stores.StoreGcClients;
+import io.holdfast.node.stores.StoreGcClients.Response;
 import io.holdfast.replication.state.ClusterState;
-import io.holdfast.replication.state.Expiry;
+import io.holdfast.replication.state.ExpiredPiece;
 import io.holdfast.replication.state.GcRun;
-import io.holdfast.replication.state.ReplState;
+import io.holdfast.replication.state.ReplicationStatus;
 import io.holdfast.standard.Epoch;
-import io.holdfast.storage.client.CollectorClient;
+import io.holdfast.storage.client.GcClient;
 import io.holdfast.transport.wire.RemoteException;
-import io.holdfast.transport.wire.Wire;
+import io.holdfast.transport.wire.WireCodec;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.LinkedHashMap;
@@ -40,17 +40,17 @@ import org.jspecify.annotations.Nullable;
 final class GcReport {
 
     private final ClusterLog log;
-    private final Peers peers;
-    private final Tombstones tombstones;
-    private final StoreCollectors collectors;
-    private final GcStandings standings;
+    private final PeerClients peers;
+    private final TombstoneWriter tombstones;
+    private final StoreGcClients collectors;
+    private final GcPreconditions standings;
 
     GcReport(
             ClusterLog log,
-            Peers peers,
-            Tombstones tombstones,
-            StoreCollectors collectors,
-            GcStandings standings) {
+            PeerClients peers,
+            TombstoneWriter tombstones,
+            StoreGcClients collectors,
+            GcPreconditions standings) {
         this.log = log;
         this.peers = peers;
         this.tombstones = tombstones;
@@ -59,8 +59,8 @@ final class GcReport {
     }
 
     /** What each store has marked, and what deletion waits for. */
-    GcView view(List<Seen> seen, Holdings holdings, boolean clockJumped) {
-        RecordView lookup = holdings.lookup();
+    GcView view(List<Response> seen, SurvivingCopyProof holdings, boolean clockJumped) {
+        StateQueries lookup = holdings.lookup();
         ClusterState state = lookup.state();
         List<String> waits = new ArrayList<>();
         if (clockJumped) {
@@ -70,14 +70,14 @@ final class GcReport {
         OptionalLong skew = standings.skew(state, seen);
         if (skew.isEmpty()) {
             waits.add("a store does not answer: its clock is not known, so nothing expires");
-        } else if (skew.getAsLong() >= StoreCollectors.MAX_SKEW.toMillis()) {
+        } else if (skew.getAsLong() >= StoreGcClients.MAX_SKEW.toMillis()) {
             waits.add("clocks disagree by " + skew.getAsLong() / 1_000 + " s: nothing expires");
         }
         if (!state.expiries().isEmpty()
                 && standings.abandoned(state).isEmpty()
                 && !standings.noOtherSite(state)
                 && log.protectedIndex() < log.appliedIndex()
-                && state.repl().mode() != ReplState.Mode.SYNC) {
+                && state.repl().mode() != ReplicationStatus.Mode.SYNC) {
             waits.add("the other site has not acknowledged the expiries: nothing is marked");
         }
         long kept = state.expiries().stream().filter(e -> !e.isEverywhere()).count();
@@ -106,7 +106,7 @@ final class GcReport {
                 waits);
     }
 
-    private GcView.Store view(RecordView lookup, Seen seen) {
+    private GcView.Store view(StateQueries lookup, Response seen) {
         String site = seen.store().site().word();
         String storage = seen.store().recorded().toString();
         String endpoint = seen.store().endpoint().toString();
@@ -124,7 +124,7 @@ final class GcReport {
                 status.getGraceMillis() / 1_000,
                 status.getSessions(),
                 status.getRunsList().stream().map(GcReport::view).toList(),
-                GcStandings.freezes(standings.standing(lookup, seen.store()), status));
+                GcPreconditions.freezes(standings.standing(lookup, seen.store()), status));
     }
 
     private static GcView.Mark view(FossilRun run) {
@@ -156,10 +156,10 @@ final class GcReport {
 
     /** Asks one store why each of its bytes stays or goes. */
     GcPlanView.Store plan(
-            RecordView lookup,
-            Seen seen,
-            Holdings holdings,
-            List<Lifetimes.Ruled> ruled,
+            StateQueries lookup,
+            Response seen,
+            SurvivingCopyProof holdings,
+            List<RetentionService.Decisions> ruled,
             boolean lasting,
             long skew) {
         var store = seen.store();
@@ -169,20 +169,21 @@ final class GcReport {
             return new GcPlanView.Store(
                     site, storage, seen.problem(), 0, 0, List.of(), List.of(), null);
         }
-        Map<ExpiryFate, List<ChunkId>> fates = new LinkedHashMap<>();
+        Map<ExpiredPieceRules, List<ChunkId>> fates = new LinkedHashMap<>();
         Map<UUID, String> reasons = new HashMap<>();
-        for (Lifetimes.Ruled one : ruled) {
+        for (RetentionService.Decisions one : ruled) {
             RetentionPlan.Verdict verdict = one.verdict().at(store.site());
             if (verdict.action() != RetentionPlan.Action.GONE) {
-                fates.computeIfAbsent(new ExpiryFate(true, verdict.kind()), _ -> new ArrayList<>())
+                fates.computeIfAbsent(
+                                new ExpiredPieceRules(true, verdict.kind()), _ -> new ArrayList<>())
                         .add(one.row().header());
                 reasons.put(one.row().piece(), verdict.reason());
             }
         }
         Set<UUID> elsewhere = holdings.ofCounterpart(store);
-        for (Expiry expiry : lookup.state().expiries()) {
+        for (ExpiredPiece expiry : lookup.state().expiries()) {
             if (expiry.isAt(store.site())) {
-                ExpiryFate fate =
+                ExpiredPieceRules fate =
                         holdings.fate(
                                 store,
                                 expiry,
@@ -204,15 +205,14 @@ final class GcReport {
                                                 "no catalog lists it: its job has only just ended,"
                                                         + " or only the other site knows it;"
                                                         + " else see: holdfast catalog rebuild --help"));
-        EndedJobs ended = StoreCollectors.ended(lookup.state(), collectors.nowMicros());
-        request.addAllEnded(CollectorClient.proto(ended))
-                .addAllRevoked(CollectorClient.revoked(ended));
+        EndedJobs ended = StoreGcClients.ended(lookup.state(), collectors.nowMicros());
+        request.addAllEnded(GcClient.proto(ended)).addAllRevoked(GcClient.revoked(ended));
         fates.forEach((fate, ids) ->
                 request.addGroups(
                         FateGroup.newBuilder()
                                 .setStays(fate.stays())
                                 .setReason(fate.kind())
-                                .setIds(Wire.bytes(ids))));
+                                .setIds(WireCodec.bytes(ids))));
         List<ExplainReply> lines = new ArrayList<>();
         try {
             peers.collector(store.endpoint()).explain(request, lines::add);
@@ -244,7 +244,7 @@ final class GcReport {
                         .filter(ExplainReply::hasPiece)
                         .map(ExplainReply::getPiece)
                         .map(p -> {
-                            UUID piece = Wire.uuid(p.getPiece(), "piece");
+                            UUID piece = WireCodec.uuid(p.getPiece(), "piece");
                             return new GcPlanView.Piece(
                                     piece,
                                     p.getStays(),

@@ -3,19 +3,19 @@ package io.holdfast.node.site;
 import io.holdfast.modeswitch.SiteAck;
 import io.holdfast.modeswitch.SiteRole;
 import io.holdfast.node.state.ClusterLog;
-import io.holdfast.node.state.Peers;
-import io.holdfast.node.state.RecordView;
-import io.holdfast.replication.raft.LineageSpec;
+import io.holdfast.node.state.PeerClients;
+import io.holdfast.node.state.StateQueries;
+import io.holdfast.replication.raft.RaftGroupSpec;
 import io.holdfast.replication.raft.RaftHost;
 import io.holdfast.replication.raft.SubmitException;
+import io.holdfast.replication.site.NodeDescription;
 import io.holdfast.replication.site.NodeStatus;
 import io.holdfast.replication.site.RaftSiteHandler;
-import io.holdfast.replication.site.Recovered;
+import io.holdfast.replication.site.RecoveredJobs;
 import io.holdfast.replication.site.SiteAckSender;
-import io.holdfast.replication.site.SiteDescription;
-import io.holdfast.replication.state.Awaited;
+import io.holdfast.replication.state.AwaitedPieces;
 import io.holdfast.replication.state.JobRecord;
-import io.holdfast.replication.state.Tail;
+import io.holdfast.replication.state.LogTail;
 import io.holdfast.standard.CatalogRecord;
 import io.holdfast.standard.Endpoint;
 import io.holdfast.standard.Epoch;
@@ -46,9 +46,9 @@ public final class NodeSiteHandler extends RaftSiteHandler {
     private static final int MOST_TOLD = 20;
 
     private final EpochGuard guard;
-    private final SiteActions actions;
+    private final SiteSwitchSteps actions;
     private final ClusterLog log;
-    private final Peers peers;
+    private final PeerClients peers;
     private final Map<String, Long> acks = new ConcurrentHashMap<>();
     private @Nullable SiteController controller;
 
@@ -57,9 +57,9 @@ public final class NodeSiteHandler extends RaftSiteHandler {
             EpochGuard guard,
             SiteAckSender sender,
             Supplier<NodeStatus> status,
-            SiteActions actions,
+            SiteSwitchSteps actions,
             ClusterLog log,
-            Peers peers) {
+            PeerClients peers) {
         super(raft, guard, sender, status);
         this.guard = guard;
         this.actions = actions;
@@ -121,19 +121,19 @@ public final class NodeSiteHandler extends RaftSiteHandler {
     }
 
     @Override
-    public Tail readTail(UUID lineage, Epoch epoch) throws IOException, StaleEpochException {
+    public LogTail readTail(UUID lineage, Epoch epoch) throws IOException, StaleEpochException {
         guard.observe(epoch);
         return actions.ownTail(lineage);
     }
 
     @Override
-    public Tail readNewestTail(Epoch epoch) throws IOException, StaleEpochException {
+    public LogTail readNewestTail(Epoch epoch) throws IOException, StaleEpochException {
         guard.observe(epoch);
         return actions.tailToPromoteFrom();
     }
 
     @Override
-    public long openLineage(LineageSpec spec, Epoch epoch, boolean join)
+    public long openLineage(RaftGroupSpec spec, Epoch epoch, boolean join)
             throws IOException, StaleEpochException {
         guard.observe(epoch);
         if (join) {
@@ -164,7 +164,7 @@ public final class NodeSiteHandler extends RaftSiteHandler {
     }
 
     @Override
-    public SiteDescription describe(Optional<Epoch> callerEpoch) throws IOException {
+    public NodeDescription describe(Optional<Epoch> callerEpoch) throws IOException {
         try {
             return super.describe(callerEpoch);
         } catch (IllegalStateException e) {
@@ -173,10 +173,10 @@ public final class NodeSiteHandler extends RaftSiteHandler {
     }
 
     @Override
-    public Recovered recover(Epoch epoch, UUID fromLineage, List<JobRecord> jobs)
+    public RecoveredJobs recover(Epoch epoch, UUID fromLineage, List<JobRecord> jobs)
             throws IOException {
-        RecordView lookup = RecordView.in(log.state());
-        Awaited awaited = new Awaited(lookup.state());
+        StateQueries lookup = StateQueries.in(log.state());
+        AwaitedPieces awaited = new AwaitedPieces(lookup.state());
         List<CatalogRecord> lacking = new ArrayList<>();
         for (JobRecord job : jobs) {
             boolean known =
@@ -191,16 +191,16 @@ public final class NodeSiteHandler extends RaftSiteHandler {
         if (!lacking.isEmpty()) {
             throw new SubmitException.Unavailable(
                     "Backups have not arrived yet, among them "
-                            + Awaited.whose(lacking)
+                            + AwaitedPieces.whose(lacking)
                             + ". "
-                            + Awaited.ADVICE
+                            + AwaitedPieces.ADVICE
                             + " (once more, if it was backed up there after its revocation)",
                     null);
         }
         return super.recover(epoch, fromLineage, jobs);
     }
 
-    private boolean hasArrived(RecordView lookup, JobRecord job) throws RemoteException {
+    private boolean hasArrived(StateQueries lookup, JobRecord job) throws RemoteException {
         CatalogRecord row = job.row().orElseThrow();
         Optional<Endpoint> storage = lookup.now(Identifier.parse(row.location()).endpoint());
         return storage.isPresent()

@@ -1,28 +1,28 @@
 package io.holdfast.node.site;
 
-import io.holdfast.modeswitch.ChangeKind;
-import io.holdfast.modeswitch.Decision;
+import io.holdfast.modeswitch.EpochChangeKind;
 import io.holdfast.modeswitch.ReplicationState;
 import io.holdfast.modeswitch.SiteConfig;
 import io.holdfast.modeswitch.SiteEffect;
 import io.holdfast.modeswitch.SiteEvent;
-import io.holdfast.modeswitch.SiteMachine;
 import io.holdfast.modeswitch.SiteRole;
 import io.holdfast.modeswitch.SiteState;
-import io.holdfast.modeswitch.WriteAnswer;
+import io.holdfast.modeswitch.SiteStateMachine;
+import io.holdfast.modeswitch.SiteTransition;
+import io.holdfast.modeswitch.WriteAckRules;
 import io.holdfast.node.api.ApiException;
 import io.holdfast.node.api.FailoverView;
 import io.holdfast.node.api.MoveView;
 import io.holdfast.node.api.PreflightView;
 import io.holdfast.node.api.Requests;
 import io.holdfast.node.api.SwitchoverView;
-import io.holdfast.node.config.RoleFile;
-import io.holdfast.node.state.ClusterRecord;
-import io.holdfast.node.state.Tempo;
-import io.holdfast.replication.raft.LineageSpec;
+import io.holdfast.node.config.SiteRoleFile;
+import io.holdfast.node.state.ClusterStateStore;
+import io.holdfast.node.state.IdleBackoff;
+import io.holdfast.replication.raft.RaftGroupSpec;
 import io.holdfast.replication.raft.SubmitException;
+import io.holdfast.replication.site.NodeDescription;
 import io.holdfast.replication.site.SiteAckSender;
-import io.holdfast.replication.site.SiteDescription;
 import io.holdfast.standard.Epoch;
 import io.holdfast.standard.Site;
 import io.holdfast.transport.epoch.EpochGuard;
@@ -50,7 +50,7 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Drives {@link SiteMachine}: translates the world into its events, takes its decisions one at a
+ * Drives {@link SiteStateMachine}: translates the world into its events, takes its decisions one at a
  * time on one thread, and performs their effects in the order it gives. Decides nothing itself.
  *
  * <p>Effects that wait for others (promises, draining, barriers, reconciling) run on virtual threads
@@ -71,10 +71,10 @@ public final class SiteController implements AutoCloseable {
     private final Path roleFile;
     private final EpochGuard guard;
     private final SiteAckSender sender;
-    private final ClusterRecord log;
-    private final SitePorts.Sightings watch;
-    private final SitePorts.Steps actions;
-    private final SitePorts.Services services;
+    private final ClusterStateStore log;
+    private final SiteDependencies.PeerReports watch;
+    private final SiteDependencies.Steps actions;
+    private final SiteDependencies.Services services;
     private final SiteOperations operations;
     private final LinkedBlockingQueue<SiteEvent> queue = new LinkedBlockingQueue<>();
     private final Map<String, CompletableFuture<Optional<Epoch>>> asked = new ConcurrentHashMap<>();
@@ -88,7 +88,7 @@ public final class SiteController implements AutoCloseable {
     private final AtomicLong majorityAt = new AtomicLong(System.nanoTime() - LONG_AGO);
     private final AtomicLong questions = new AtomicLong();
     private final AtomicBoolean takingBack = new AtomicBoolean();
-    private final Tempo tempo = new Tempo(System::nanoTime);
+    private final IdleBackoff backoff = new IdleBackoff(System::nanoTime);
     private volatile @Nullable Site preferred;
     private volatile SiteState state;
     private volatile String problem = "";
@@ -102,10 +102,10 @@ public final class SiteController implements AutoCloseable {
             Path roleFile,
             EpochGuard guard,
             SiteAckSender sender,
-            ClusterRecord log,
-            SitePorts.Sightings watch,
-            SitePorts.Steps actions,
-            SitePorts.Services services,
+            ClusterStateStore log,
+            SiteDependencies.PeerReports watch,
+            SiteDependencies.Steps actions,
+            SiteDependencies.Services services,
             SiteOperations operations) {
         this.config = config;
         this.cluster = cluster;
@@ -121,7 +121,7 @@ public final class SiteController implements AutoCloseable {
     }
 
     /** Begins with what the disk says. */
-    public void start(RoleFile durable) {
+    public void start(SiteRoleFile durable) {
         operations.bind(this);
         SiteRole role =
                 switch (durable.role()) {
@@ -146,7 +146,7 @@ public final class SiteController implements AutoCloseable {
         watcher =
                 Thread.ofVirtual()
                         .name("peer-watch")
-                        .start(new PeerRounds(this, log, watch, services, operations));
+                        .start(new PeerPoller(this, log, watch, services, operations));
     }
 
     // ---------------------------------------------------------------- what it is now
@@ -156,8 +156,8 @@ public final class SiteController implements AutoCloseable {
     }
 
     /** The tempo of this node: calm only while both sites stand as on a good day. */
-    public Tempo tempo() {
-        return tempo;
+    public IdleBackoff tempo() {
+        return backoff;
     }
 
     public SiteState state() {
@@ -191,9 +191,9 @@ public final class SiteController implements AutoCloseable {
     }
 
     /** How this node stands to the lineage that it leads, as far as Raft knows. */
-    public WriteAnswer.Lead lead() {
+    public WriteAckRules.Lead lead() {
         if (mayCommand()) {
-            return WriteAnswer.Lead.COMMANDS;
+            return WriteAckRules.Lead.COMMANDS;
         }
         SiteState now = state;
         boolean again =
@@ -202,7 +202,7 @@ public final class SiteController implements AutoCloseable {
                             case ACTIVE, DRAINING, AWAIT_CONFIRM -> true;
                             default -> false;
                         };
-        return again ? WriteAnswer.Lead.LAPSED : WriteAnswer.Lead.LOST;
+        return again ? WriteAckRules.Lead.LAPSED : WriteAckRules.Lead.LOST;
     }
 
     private boolean leaseRuns() {
@@ -219,11 +219,11 @@ public final class SiteController implements AutoCloseable {
     public Optional<String> activeLeader() {
         Epoch newest = guard.max();
         return watch.of(newest.site()).stream()
-                .filter(PeerWatch.Seen::reachable)
+                .filter(PeerMonitor.PeerStatus::reachable)
                 .flatMap(s -> s.description().stream())
                 .filter(d -> d.leader() && d.promise().equals(Optional.of(newest)))
                 .filter(d -> d.state().equals("ACTIVE") || d.state().equals("DRAINING"))
-                .map(SiteDescription::node)
+                .map(NodeDescription::node)
                 .findFirst();
     }
 
@@ -232,7 +232,7 @@ public final class SiteController implements AutoCloseable {
     }
 
     UUID lineageOf(Epoch epoch) {
-        return LineageSpec.idOf(cluster, epoch);
+        return RaftGroupSpec.idOf(cluster, epoch);
     }
 
     /** The epoch at which a lineage was opened: {@code newest}, or in P3 one before it. */
@@ -340,9 +340,9 @@ public final class SiteController implements AutoCloseable {
                 return;
             }
             SiteState before = state;
-            Decision decision;
+            SiteTransition decision;
             try {
-                decision = SiteMachine.step(before, event);
+                decision = SiteStateMachine.step(before, event);
             } catch (RuntimeException e) {
                 LOG.error("The site machine refused {} in {}", event, before.describe(), e);
                 problem = e.getMessage() == null ? e.toString() : e.getMessage();
@@ -350,7 +350,7 @@ public final class SiteController implements AutoCloseable {
             }
             state = decision.state();
             if (before.role() != state.role()) {
-                tempo.stir();
+                backoff.stir();
                 LOG.info(
                         "Site {}: {} -> {} by {}",
                         config.site().word(),
@@ -379,7 +379,7 @@ public final class SiteController implements AutoCloseable {
                 post(new SiteEvent.PromiseDurable(config.self(), epoch));
             }
             case SiteEffect.PersistRole(SiteRole role, Epoch epoch, Epoch lineage) ->
-                    new RoleFile(role.name(), epoch, lineageOf(lineage)).write(roleFile);
+                    new SiteRoleFile(role.name(), epoch, lineageOf(lineage)).write(roleFile);
             case SiteEffect.CloseAckGate(Epoch epoch) -> sender.gate(epoch);
             case SiteEffect.AskConfirmation _, SiteEffect.SendReport _ -> {
                 // Every round of the watch asks, and Describe answers.
@@ -395,7 +395,8 @@ public final class SiteController implements AutoCloseable {
                             "tails",
                             epoch,
                             () -> {
-                                SitePorts.Steps.Logs read = actions.readTails(epoch, members);
+                                SiteDependencies.Steps.Logs read =
+                                        actions.readTails(epoch, members);
                                 operations.step("read tails", read.text());
                                 post(
                                         new SiteEvent.TailsRead(
@@ -417,7 +418,7 @@ public final class SiteController implements AutoCloseable {
             case SiteEffect.CommitEpochChange(
                             Epoch epoch,
                             Epoch _,
-                            ChangeKind kind,
+                            EpochChangeKind kind,
                             String coordinator) ->
                     attempt(
                             "epoch change",
@@ -481,7 +482,7 @@ public final class SiteController implements AutoCloseable {
             case SiteEffect.ChangeEpoch(
                             Epoch epoch,
                             Epoch parent,
-                            ChangeKind kind,
+                            EpochChangeKind kind,
                             String coordinator) ->
                     attempt(
                             "epoch change",
@@ -607,7 +608,7 @@ public final class SiteController implements AutoCloseable {
         }
     }
 
-    private void commitEpochChange(Epoch epoch, ChangeKind kind, String coordinator)
+    private void commitEpochChange(Epoch epoch, EpochChangeKind kind, String coordinator)
             throws IOException, InterruptedException {
         if (state.role() == SiteRole.DRAINING) {
             handOver(epoch, kind, coordinator);
@@ -617,7 +618,7 @@ public final class SiteController implements AutoCloseable {
     }
 
     /** Again and again while it is wanted: every own member has promised, so nobody else goes on. */
-    private void handOver(Epoch epoch, ChangeKind kind, String coordinator)
+    private void handOver(Epoch epoch, EpochChangeKind kind, String coordinator)
             throws InterruptedException {
         while (!closed && attempts(epoch)) {
             try {
@@ -658,7 +659,7 @@ public final class SiteController implements AutoCloseable {
     }
 
     /** Again and again while it is wanted: a takeover that is lost on the way would end it. */
-    private void changeEpoch(Epoch epoch, Epoch parent, ChangeKind kind, String coordinator)
+    private void changeEpoch(Epoch epoch, Epoch parent, EpochChangeKind kind, String coordinator)
             throws InterruptedException {
         UUID operation = UUID.randomUUID();
         while (!closed && attempts(epoch)) {
@@ -698,7 +699,7 @@ public final class SiteController implements AutoCloseable {
     private void reconcile(Epoch epoch) throws InterruptedException {
         while (!closed && state.role() == SiteRole.RECONCILING) {
             try {
-                actions.reconcile(epoch, watch.of(PeerWatch.across(config.site())));
+                actions.reconcile(epoch, watch.of(PeerMonitor.across(config.site())));
                 post(new SiteEvent.ReconcileDone(epoch));
                 return;
             } catch (IOException | RuntimeException e) {

@@ -1,7 +1,7 @@
 package io.holdfast.node.site;
 
 import com.google.protobuf.ByteString;
-import io.holdfast.modeswitch.ChangeKind;
+import io.holdfast.modeswitch.EpochChangeKind;
 import io.holdfast.modeswitch.SiteEffect;
 import io.holdfast.modeswitch.SiteEvent;
 import io.holdfast.modeswitch.SiteRole;
@@ -14,15 +14,15 @@ import io.holdfast.node.api.PreflightView;
 import io.holdfast.node.api.Requests;
 import io.holdfast.node.api.StepView;
 import io.holdfast.node.api.SwitchoverView;
-import io.holdfast.node.jobs.MoveLimits;
-import io.holdfast.node.state.ClusterRecord;
-import io.holdfast.node.state.RecordView;
-import io.holdfast.node.view.SiteReturn;
-import io.holdfast.node.view.Views;
-import io.holdfast.replication.raft.Written;
-import io.holdfast.replication.site.SiteDescription;
+import io.holdfast.node.jobs.SwitchoverTimeouts;
+import io.holdfast.node.state.ClusterStateStore;
+import io.holdfast.node.state.StateQueries;
+import io.holdfast.node.view.ApiViews;
+import io.holdfast.node.view.ReturnedSiteViews;
+import io.holdfast.replication.raft.CommittedWrite;
+import io.holdfast.replication.site.NodeDescription;
 import io.holdfast.replication.state.ClusterState;
-import io.holdfast.replication.state.Command;
+import io.holdfast.replication.state.StateCommand;
 import io.holdfast.standard.Epoch;
 import io.holdfast.standard.Mbr;
 import io.holdfast.standard.Site;
@@ -50,7 +50,7 @@ import org.slf4j.LoggerFactory;
  */
 public final class SiteOperations {
     private static final Logger LOG = LoggerFactory.getLogger(SiteOperations.class);
-    private static final Duration COMMAND_LIMIT = MoveLimits.REST;
+    private static final Duration COMMAND_LIMIT = SwitchoverTimeouts.REST;
     private static final Duration LOOK = Duration.ofMillis(50);
 
     /** Between a restart and going on alone: a node that was only slow has answered by then. */
@@ -58,15 +58,15 @@ public final class SiteOperations {
 
     private final String self;
     private final Site site;
-    private final ClusterRecord log;
-    private final SitePorts.Sightings watch;
-    private final SitePorts.Steps actions;
-    private final SitePorts.Services services;
-    private final Preflight preflight;
-    private final PlannedMove planned;
+    private final ClusterStateStore log;
+    private final SiteDependencies.PeerReports watch;
+    private final SiteDependencies.Steps actions;
+    private final SiteDependencies.Services services;
+    private final FailoverPreflight preflight;
+    private final SwitchoverDrain planned;
     private @Nullable SiteController controller;
-    private @Nullable RunningMove running;
-    private @Nullable RunningMove finished;
+    private @Nullable RunningSiteSwitch running;
+    private @Nullable RunningSiteSwitch finished;
 
     /** Of the thread that watches alone; {@link System#nanoTime}, 0 while it is not so. */
     private long aloneSince;
@@ -75,10 +75,10 @@ public final class SiteOperations {
             String self,
             String host,
             Site site,
-            ClusterRecord log,
-            SitePorts.Sightings watch,
-            SitePorts.Steps actions,
-            SitePorts.Services services,
+            ClusterStateStore log,
+            SiteDependencies.PeerReports watch,
+            SiteDependencies.Steps actions,
+            SiteDependencies.Services services,
             Supplier<Mbr> mbr) {
         this.self = self;
         this.site = site;
@@ -86,12 +86,12 @@ public final class SiteOperations {
         this.watch = watch;
         this.actions = actions;
         this.services = services;
-        this.preflight = new Preflight(self, host, site, log, watch, mbr);
-        this.planned = new PlannedMove(self, log, services, this::current, this::step);
+        this.preflight = new FailoverPreflight(self, host, site, log, watch, mbr);
+        this.planned = new SwitchoverDrain(self, log, services, this::current, this::step);
     }
 
     /** The drain and the barrier of a planned move. */
-    PlannedMove planned() {
+    SwitchoverDrain planned() {
         return planned;
     }
 
@@ -122,13 +122,13 @@ public final class SiteOperations {
         if (site == Site.WITNESS) {
             throw refusal("a witness stores no backup and is never active");
         }
-        RunningMove mine =
+        RunningSiteSwitch mine =
                 begin(
                         request.operation(),
                         "failover: " + request.reason(),
                         request.operator(),
-                        request.force() && Preflight.handsOver(controller().state()),
-                        MoveLimits.DEFAULT);
+                        request.force() && FailoverPreflight.handsOver(controller().state()),
+                        SwitchoverTimeouts.DEFAULT);
         if (!mine.done.isDone() && mine.steps().isEmpty()) {
             PreflightView before = preflight();
             mine.step("pre-flight", String.join("; ", before.seen()));
@@ -138,7 +138,7 @@ public final class SiteOperations {
             } else {
                 List<SiteEvent.Sight> sights =
                         watch.of(site.peer()).stream()
-                                .filter(PeerWatch.Seen::reachable)
+                                .filter(PeerMonitor.PeerStatus::reachable)
                                 .flatMap(p -> p.description().stream())
                                 .map(d ->
                                         new SiteEvent.Sight(
@@ -151,7 +151,7 @@ public final class SiteOperations {
         }
         Epoch opened = await(mine, "failover", COMMAND_LIMIT);
         ClusterState state = log.state();
-        RecordView lookup = RecordView.in(state);
+        StateQueries lookup = StateQueries.in(state);
         return new FailoverView(
                 mine.operation,
                 mine.steps(),
@@ -160,10 +160,10 @@ public final class SiteOperations {
                 opened.toString(),
                 mine.fromLineage,
                 log.lineage(),
-                Views.lossLedger(state, watch.lastContactMicros()),
-                Views.rewritten(lookup),
-                Views.goOn(lookup, site),
-                Views.suspended(lookup, site));
+                ApiViews.lossLedger(state, watch.lastContactMicros()),
+                ApiViews.rewritten(lookup),
+                ApiViews.goOn(lookup, site),
+                ApiViews.suspended(lookup, site));
     }
 
     /**
@@ -175,7 +175,8 @@ public final class SiteOperations {
         SiteState state = controller().state();
         boolean waits =
                 state.role() == SiteRole.AWAIT_CONFIRM && !state.group().stretched() && log.leads();
-        Optional<GivenUp> word = waits ? GivenUp.of(log.state(), site) : Optional.empty();
+        Optional<SiteWaitWaiver> word =
+                waits ? SiteWaitWaiver.of(log.state(), site) : Optional.empty();
         if (word.isEmpty()) {
             aloneSince = 0;
             return;
@@ -214,18 +215,18 @@ public final class SiteOperations {
     /**
      * @param takesBack whether a planned move that only waits for the other site ends because of it
      */
-    private synchronized RunningMove begin(
+    private synchronized RunningSiteSwitch begin(
             @Nullable UUID wanted,
             String reason,
             String operator,
             boolean takesBack,
-            MoveLimits limits) {
+            SwitchoverTimeouts limits) {
         UUID operation = wanted == null ? UUID.randomUUID() : wanted;
-        RunningMove last = finished;
+        RunningSiteSwitch last = finished;
         if (last != null && last.operation.equals(operation)) {
             return last;
         }
-        RunningMove now = running;
+        RunningSiteSwitch now = running;
         if (now != null && !now.done.isDone()) {
             if (now.operation.equals(operation)) {
                 return now;
@@ -239,21 +240,21 @@ public final class SiteOperations {
         return begun(operation, reason, operator, limits);
     }
 
-    private synchronized RunningMove begun(
-            UUID operation, String reason, String operator, MoveLimits limits) {
+    private synchronized RunningSiteSwitch begun(
+            UUID operation, String reason, String operator, SwitchoverTimeouts limits) {
         SiteController c = controller();
-        RunningMove next =
-                new RunningMove(
+        RunningSiteSwitch next =
+                new RunningSiteSwitch(
                         operation, reason, operator, c.state().epoch(), log.lineage(), limits);
         running = next;
         return next;
     }
 
-    private static void fail(RunningMove mine, RuntimeException why) {
+    private static void fail(RunningSiteSwitch mine, RuntimeException why) {
         mine.done.completeExceptionally(why);
     }
 
-    private Epoch await(RunningMove mine, String what, Duration limit) {
+    private Epoch await(RunningSiteSwitch mine, String what, Duration limit) {
         try {
             return mine.done.get(limit.toSeconds(), TimeUnit.SECONDS);
         } catch (ExecutionException e) {
@@ -285,14 +286,14 @@ public final class SiteOperations {
         return known(operation).map(c -> c.soFar(doing(c, controller().state())));
     }
 
-    private synchronized Optional<RunningMove> known(UUID operation) {
+    private synchronized Optional<RunningSiteSwitch> known(UUID operation) {
         return Stream.of(Optional.ofNullable(running), Optional.ofNullable(finished))
                 .flatMap(Optional::stream)
                 .filter(c -> c.operation.equals(operation))
                 .findFirst();
     }
 
-    private static String doing(RunningMove command, SiteState state) {
+    private static String doing(RunningSiteSwitch command, SiteState state) {
         return switch (command.done.state()) {
             case RUNNING ->
                     state.attempt().map(SiteState.Attempt::stage).map(s -> words(s)).orElse("");
@@ -317,28 +318,28 @@ public final class SiteOperations {
     // ---------------------------------------------------------------- told by the controller
 
     void step(String name, String detail) {
-        RunningMove now = current();
+        RunningSiteSwitch now = current();
         if (now != null) {
             now.step(name, detail);
         }
     }
 
-    private synchronized @Nullable RunningMove current() {
+    private synchronized @Nullable RunningSiteSwitch current() {
         return running;
     }
 
     void refused(String reason) {
-        RunningMove now = current();
+        RunningSiteSwitch now = current();
         if (now != null && !now.done.isDone()) {
             // A switchover is refused while the other site lacks too much.
             boolean lags =
                     controller().role().equals("ACTIVE") && !log.state().awaitedPieces().isEmpty();
-            fail(now, refusal(reason + (lags ? PlannedMove.waitsFor(log.state()) : "")));
+            fail(now, refusal(reason + (lags ? SwitchoverDrain.waitsFor(log.state()) : "")));
         }
     }
 
     void failed(Object what, Throwable why) {
-        RunningMove now = current();
+        RunningSiteSwitch now = current();
         boolean own =
                 !(what instanceof SiteEffect.CommitReplication)
                         && !what.toString().startsWith("promise of ")
@@ -352,7 +353,7 @@ public final class SiteOperations {
 
     /** After each step of the machine. */
     void advanced(SiteState before, SiteState after, SiteEvent event) {
-        RunningMove now = current();
+        RunningSiteSwitch now = current();
         if (now == null || now.done.isDone() || before.role() == after.role()) {
             return;
         }
@@ -396,7 +397,7 @@ public final class SiteOperations {
         }
     }
 
-    private String notLevel(RunningMove now) {
+    private String notLevel(RunningSiteSwitch now) {
         return "the other site did not draw level within "
                 + now.limits.barrier().toSeconds()
                 + " s; the switchover is taken back, and epoch "
@@ -409,7 +410,7 @@ public final class SiteOperations {
                                 + ")")
                 + ". Heal the way to the other site, or let the line carry the rest, then run"
                 + " switchover again; --barrier waits longer."
-                + PlannedMove.waitsFor(log.state());
+                + SwitchoverDrain.waitsFor(log.state());
     }
 
     /** Whether the planned epoch is there: committed here, or seen active at the other site. */
@@ -424,7 +425,7 @@ public final class SiteOperations {
                 .orElse("");
     }
 
-    private synchronized void finish(RunningMove now, Epoch epoch) {
+    private synchronized void finish(RunningSiteSwitch now, Epoch epoch) {
         finished = now;
         now.done.complete(epoch);
     }
@@ -432,9 +433,9 @@ public final class SiteOperations {
     // ---------------------------------------------------------------- a promotion's write
 
     /** Seeds the new lineage from the longest tail and opens its epoch. */
-    void promote(Epoch epoch, ChangeKind kind) throws IOException, InterruptedException {
-        RunningMove now = current();
-        boolean forced = kind == ChangeKind.FORCED;
+    void promote(Epoch epoch, EpochChangeKind kind) throws IOException, InterruptedException {
+        RunningSiteSwitch now = current();
+        boolean forced = kind == EpochChangeKind.FORCED;
         String reason = forced && now != null ? now.reason : words(kind);
         String operator = now == null ? "node " + self : now.operator;
         UUID lineage = controller().lineageOf(epoch);
@@ -443,17 +444,18 @@ public final class SiteOperations {
         log.use(lineage);
         step("epoch change", "committed in lineage " + lineage);
         Map<UUID, String> suspended = new TreeMap<>();
-        Views.suspended(RecordView.in(state), site)
+        ApiViews.suspended(StateQueries.in(state), site)
                 .forEach(s -> suspended.put(s.client(), s.reason()));
-        log.submitOnceLed(new Command.SetSuspended(suspended), operation("suspended/" + epoch));
+        log.submitOnceLed(
+                new StateCommand.SetSuspended(suspended), operation("suspended/" + epoch));
         step("rewrite map", Counts.of(suspended.size(), "client") + " suspended");
     }
 
     /** The change of epoch in the same lineage (P3); the machine hears of it when it is applied. */
     void changeEpoch(
-            Epoch epoch, Epoch parent, ChangeKind kind, String coordinator, UUID operation) {
-        RunningMove now = current();
-        RunningMove asker = now == null || now.done.isDone() ? null : now;
+            Epoch epoch, Epoch parent, EpochChangeKind kind, String coordinator, UUID operation) {
+        RunningSiteSwitch now = current();
+        RunningSiteSwitch asker = now == null || now.done.isDone() ? null : now;
         String reason =
                 switch (kind) {
                     case AUTOMATIC ->
@@ -466,7 +468,7 @@ public final class SiteOperations {
                 };
         UUID lineage = log.lineage();
         log.changeEpoch(
-                new Command.EpochChange(
+                new StateCommand.EpochChange(
                         epoch,
                         lineage,
                         Optional.of(lineage),
@@ -484,7 +486,7 @@ public final class SiteOperations {
     }
 
     /** A reason for the record where no operator waits at this node. */
-    private static String words(ChangeKind kind) {
+    private static String words(EpochChangeKind kind) {
         return switch (kind) {
             case FIRST -> "init";
             case PLANNED -> "switchover";
@@ -504,7 +506,7 @@ public final class SiteOperations {
 
     // ---------------------------------------------------------------- switchover
 
-    private boolean standsBy(SiteDescription peer) {
+    private boolean standsBy(NodeDescription peer) {
         return peer.epoch()
                 .map(in -> new SiteEvent.Sight(peer.node(), SiteRole.valueOf(peer.state()), in))
                 .filter(sight -> sight.standsByIn(controller().state().epoch()))
@@ -521,22 +523,22 @@ public final class SiteOperations {
         if (target == site) {
             throw refusal("site " + site.word() + " is active already");
         }
-        SiteReturn.requireSigned(log.state(), controller().role());
-        RecordView before = RecordView.in(log.state());
+        ReturnedSiteViews.requireSigned(log.state(), controller().role());
+        StateQueries before = StateQueries.in(log.state());
         List<String> suspendedBefore =
-                Views.suspended(before, site).stream().map(s -> s.name()).toList();
-        RunningMove mine =
+                ApiViews.suspended(before, site).stream().map(s -> s.name()).toList();
+        RunningSiteSwitch mine =
                 begin(
                         request.operation(),
                         "switchover: " + request.reason(),
                         request.operator(),
                         false,
-                        MoveLimits.of(request));
+                        SwitchoverTimeouts.of(request));
         if (!mine.done.isDone() && mine.steps().isEmpty()) {
             watch.round();
             String coordinator =
                     watch.of(target).stream()
-                            .filter(PeerWatch.Seen::reachable)
+                            .filter(PeerMonitor.PeerStatus::reachable)
                             .filter(p -> p.description().filter(this::standsBy).isPresent())
                             .map(p -> p.node().id())
                             .findFirst()
@@ -554,7 +556,7 @@ public final class SiteOperations {
         }
         Epoch opened = await(mine, "switchover", mine.limits.whole());
         awaitTarget(mine, target, opened);
-        RecordView lookup = RecordView.in(log.state());
+        StateQueries lookup = StateQueries.in(log.state());
         return new SwitchoverView(
                 mine.operation,
                 mine.steps(),
@@ -566,15 +568,15 @@ public final class SiteOperations {
                 controller().state().group().stretched()
                         ? log.lineage()
                         : controller().lineageOf(opened),
-                Views.rewritten(lookup),
+                ApiViews.rewritten(lookup),
                 suspendedBefore.stream()
-                        .filter(n -> Views.goOn(lookup, target).contains(n))
+                        .filter(n -> ApiViews.goOn(lookup, target).contains(n))
                         .toList(),
-                Views.suspended(lookup, target));
+                ApiViews.suspended(lookup, target));
     }
 
     /** The command is done when the other site serves. */
-    private void awaitTarget(RunningMove mine, Site target, Epoch opened) {
+    private void awaitTarget(RunningSiteSwitch mine, Site target, Epoch opened) {
         long deadline = System.nanoTime() + COMMAND_LIMIT.toNanos();
         while (System.nanoTime() < deadline) {
             if (serves(target, opened)) {
@@ -601,7 +603,7 @@ public final class SiteOperations {
     /** Whether a site was seen active, with a leader, in an epoch. */
     private boolean serves(Site which, Epoch epoch) {
         return watch.of(which).stream()
-                .filter(PeerWatch.Seen::reachable)
+                .filter(PeerMonitor.PeerStatus::reachable)
                 .flatMap(p -> p.description().stream())
                 .anyMatch(d ->
                         d.state().equals("ACTIVE")
@@ -611,8 +613,9 @@ public final class SiteOperations {
 
     /** Takes the move back, as long as this node leads; the command ends when that is done. */
     void abortDrain(Epoch epoch) throws InterruptedException {
-        RunningMove now = current();
-        Command abort = new Command.SwitchAbort("it was not drained, or not level, in time");
+        RunningSiteSwitch now = current();
+        StateCommand abort =
+                new StateCommand.SwitchAbort("it was not drained, or not level, in time");
         UUID operation = UUID.randomUUID();
         try {
             while (!submitted(abort, operation) && log.leads()) {
@@ -627,7 +630,7 @@ public final class SiteOperations {
     }
 
     /** @return false when it is not known to be done */
-    private boolean submitted(Command command, UUID operation) {
+    private boolean submitted(StateCommand command, UUID operation) {
         try {
             log.submit(command, operation);
             return true;
@@ -640,12 +643,12 @@ public final class SiteOperations {
     }
 
     /** The last write of the drained lineage; returns once the other site has it. */
-    void handOver(Epoch epoch, ChangeKind kind, String coordinator)
+    void handOver(Epoch epoch, EpochChangeKind kind, String coordinator)
             throws IOException, InterruptedException {
-        RunningMove now = current();
-        Written written =
+        RunningSiteSwitch now = current();
+        CommittedWrite written =
                 log.submit(
-                        new Command.EpochChange(
+                        new StateCommand.EpochChange(
                                 epoch,
                                 controller().lineageOf(epoch),
                                 Optional.of(log.lineage()),
@@ -672,14 +675,14 @@ public final class SiteOperations {
     /** Ends the drained lineage in favour of this site; refused when the other one has it already. */
     void takeBack(Epoch epoch, Epoch parent, String coordinator) {
         log.changeEpoch(
-                new Command.EpochChange(
+                new StateCommand.EpochChange(
                         epoch,
                         controller().lineageOf(epoch),
                         Optional.of(log.lineage()),
                         0,
                         log.appliedIndex(),
                         ByteString.EMPTY,
-                        ChangeKind.PLANNED,
+                        EpochChangeKind.PLANNED,
                         coordinator,
                         "switchover: taken back",
                         "node " + self,

@@ -1,15 +1,15 @@
 package io.holdfast.node.state;
 
-import io.holdfast.common.Alarms;
+import io.holdfast.common.SecurityAlarms;
 import io.holdfast.node.api.ApiException;
 import io.holdfast.node.api.Caller;
+import io.holdfast.replication.raft.CommittedWrite;
 import io.holdfast.replication.raft.RaftHost;
 import io.holdfast.replication.raft.SubmitException;
-import io.holdfast.replication.raft.Written;
 import io.holdfast.replication.state.ClusterState;
-import io.holdfast.replication.state.Command;
-import io.holdfast.replication.state.Entry;
-import io.holdfast.replication.state.Reply;
+import io.holdfast.replication.state.CommandEntry;
+import io.holdfast.replication.state.CommandReply;
+import io.holdfast.replication.state.StateCommand;
 import io.holdfast.standard.Epoch;
 import io.holdfast.standard.Site;
 import io.holdfast.transport.wire.RemoteException;
@@ -28,7 +28,7 @@ import org.slf4j.LoggerFactory;
  * belongs to now. Blocking; thread-safe. A refusal of the state machine is an {@link ApiException} of
  * kind REFUSED or STALE_EPOCH, a lost answer one of kind UNKNOWN: those two never mix.
  */
-public final class ClusterLog implements ClusterRecord {
+public final class ClusterLog implements ClusterStateStore {
     private static final Logger LOG = LoggerFactory.getLogger(ClusterLog.class);
 
     private static final Duration WHILE = Duration.ofMillis(20);
@@ -37,10 +37,10 @@ public final class ClusterLog implements ClusterRecord {
     private final RaftHost raft;
     private final Supplier<Epoch> epoch;
     private final Consumer<Epoch> higherEpoch;
-    private final Alarms alarms;
+    private final SecurityAlarms alarms;
     private volatile UUID lineage;
-    private volatile Acknowledged acknowledged = Acknowledged.NOTHING;
-    private volatile OldNodes oldNodes = OldNodes.NONE;
+    private volatile SiteAckProgress acknowledged = SiteAckProgress.NOTHING;
+    private volatile MixedVersionGuard oldNodes = MixedVersionGuard.NONE;
     private volatile ClusterState last = ClusterState.empty();
 
     public ClusterLog(
@@ -48,7 +48,7 @@ public final class ClusterLog implements ClusterRecord {
             UUID lineage,
             Supplier<Epoch> epoch,
             Consumer<Epoch> higherEpoch,
-            Alarms alarms) {
+            SecurityAlarms alarms) {
         this.raft = raft;
         this.lineage = lineage;
         this.epoch = epoch;
@@ -68,21 +68,21 @@ public final class ClusterLog implements ClusterRecord {
     }
 
     /** From now on, nothing is written that these could not follow. */
-    public void heed(OldNodes nodes) {
+    public void heed(MixedVersionGuard nodes) {
         oldNodes = nodes;
     }
 
     /** The nodes that can keep a command from being written. */
-    public OldNodes oldNodes() {
+    public MixedVersionGuard oldNodes() {
         return oldNodes;
     }
 
     /** What both sites have of this log, while this node leads it. */
-    public void acknowledged(Acknowledged now) {
+    public void acknowledged(SiteAckProgress now) {
         acknowledged = now;
     }
 
-    public Acknowledged acknowledged() {
+    public SiteAckProgress acknowledged() {
         return acknowledged;
     }
 
@@ -132,19 +132,19 @@ public final class ClusterLog implements ClusterRecord {
      * anything else, each time.
      */
     @Override
-    public Written submit(Command command) {
+    public CommittedWrite submit(StateCommand command) {
         return submit(
                 command,
                 Caller.operation().map(id -> onceFor(id, command)).orElseGet(UUID::randomUUID));
     }
 
-    private static UUID onceFor(UUID request, Command command) {
-        Entry entry = new Entry(request, new Epoch(1, Site.LOCAL), 0, command);
+    private static UUID onceFor(UUID request, StateCommand command) {
+        CommandEntry entry = new CommandEntry(request, new Epoch(1, Site.LOCAL), 0, command);
         return UUID.nameUUIDFromBytes(entry.toBytes().toByteArray());
     }
 
     /** Writes a note, and says whether the operation that it is about was new to the record. */
-    public boolean isFirst(Command.AuditNote note, UUID operation) {
+    public boolean isFirst(StateCommand.AuditNote note, UUID operation) {
         long before = appliedIndex();
         byte[] name = ("first/" + operation).getBytes(StandardCharsets.UTF_8);
         return submit(note, UUID.nameUUIDFromBytes(name)).index() > before;
@@ -152,15 +152,16 @@ public final class ClusterLog implements ClusterRecord {
 
     /** Writes. @throws ApiException as the class comment says */
     @Override
-    public Written submit(Command command, UUID operation) {
+    public CommittedWrite submit(StateCommand command, UUID operation) {
         return submit(epoch.get(), command, operation);
     }
 
-    private Written submit(Epoch proposer, Command command, UUID operation) {
+    private CommittedWrite submit(Epoch proposer, StateCommand command, UUID operation) {
         oldNodes.requireKnown(command);
         try {
-            Written written = RaftHost.await(raft.submit(lineage, proposer, command, operation));
-            if (written.reply() instanceof Reply.Refused refused) {
+            CommittedWrite written =
+                    RaftHost.await(raft.submit(lineage, proposer, command, operation));
+            if (written.reply() instanceof CommandReply.Refused refused) {
                 throw refused(refused);
             }
             note(command, written);
@@ -178,10 +179,10 @@ public final class ClusterLog implements ClusterRecord {
         }
     }
 
-    private void note(Command command, Written written) {
-        if (command instanceof Command.JobOpened opened) {
+    private void note(StateCommand command, CommittedWrite written) {
+        if (command instanceof StateCommand.JobOpened opened) {
             acknowledged.recorded(written.lineage(), opened.job().id(), written.index());
-        } else if (command instanceof Command.JobEnded ended) {
+        } else if (command instanceof StateCommand.JobEnded ended) {
             acknowledged.recorded(written.lineage(), ended.job(), written.index());
         }
         if (NEWEST.isBound()) {
@@ -194,13 +195,13 @@ public final class ClusterLog implements ClusterRecord {
      *
      * @param index of that entry; where nothing was written, the newest that is applied here
      */
-    public record Did<T>(T result, UUID lineage, long index) {}
+    public record WriteResult<T>(T result, UUID lineage, long index) {}
 
     private static final class Newest {
-        private @Nullable Written written;
+        private @Nullable CommittedWrite written;
 
-        void accept(Written one) {
-            Written known = written;
+        void accept(CommittedWrite one) {
+            CommittedWrite known = written;
             if (known == null
                     || !known.lineage().equals(one.lineage())
                     || one.index() > known.index()) {
@@ -212,21 +213,21 @@ public final class ClusterLog implements ClusterRecord {
     private static final ScopedValue<Newest> NEWEST = ScopedValue.newInstance();
 
     /** Does something in this thread, and says which entry has it all. */
-    public <T> Did<T> noting(Supplier<T> what) {
+    public <T> WriteResult<T> noting(Supplier<T> what) {
         Newest newest = new Newest();
         T result = ScopedValue.where(NEWEST, newest).call(what::get);
-        Written written = newest.written;
+        CommittedWrite written = newest.written;
         return written == null
-                ? new Did<>(result, lineage, appliedIndex())
-                : new Did<>(result, written.lineage(), written.index());
+                ? new WriteResult<>(result, lineage, appliedIndex())
+                : new WriteResult<>(result, written.lineage(), written.index());
     }
 
     @Override
-    public void changeEpoch(Command.EpochChange change, Epoch parent, UUID operation) {
+    public void changeEpoch(StateCommand.EpochChange change, Epoch parent, UUID operation) {
         submit(parent, change, operation);
     }
 
-    private ApiException refused(Reply.Refused refused) {
+    private ApiException refused(CommandReply.Refused refused) {
         ApiException.Kind kind =
                 switch (refused.code()) {
                     case STALE_EPOCH -> ApiException.Kind.STALE_EPOCH;
@@ -243,7 +244,8 @@ public final class ClusterLog implements ClusterRecord {
      * Writes an idempotent command, again and again, until it is done, it is refused (logged), or
      * this node leads no more.
      */
-    public void submitWhileLeading(Command command, UUID operation) throws InterruptedException {
+    public void submitWhileLeading(StateCommand command, UUID operation)
+            throws InterruptedException {
         while (true) {
             try {
                 submit(command, operation);
@@ -277,7 +279,7 @@ public final class ClusterLog implements ClusterRecord {
      * @throws ApiException when it was refused, or nobody led for {@link #ELECTION_LIMIT}
      */
     @Override
-    public void submitOnceLed(Command command, UUID operation) throws InterruptedException {
+    public void submitOnceLed(StateCommand command, UUID operation) throws InterruptedException {
         long deadline = System.nanoTime() + ELECTION_LIMIT.toNanos();
         while (true) {
             try {
@@ -325,7 +327,7 @@ public final class ClusterLog implements ClusterRecord {
                     } else {
                         alarms.raise(
                                 who,
-                                Alarms.IMPOSSIBLE_EPOCH,
+                                SecurityAlarms.IMPOSSIBLE_EPOCH,
                                 "It says that it has obeyed epoch " + seen + ", here it is " + own);
                     }
                 });

@@ -1,9 +1,9 @@
 package io.holdfast.node.state;
 
 import io.holdfast.common.DurableFile;
-import io.holdfast.modeswitch.SiteChanges;
-import io.holdfast.node.init.ClusterFiles;
-import io.holdfast.node.init.Keepsakes;
+import io.holdfast.modeswitch.TopologyChanges;
+import io.holdfast.node.init.ClusterFolderLayout;
+import io.holdfast.node.init.EscrowedFiles;
 import io.holdfast.node.init.MbrKeys;
 import io.holdfast.standard.Epoch;
 import io.holdfast.standard.FormatException;
@@ -92,8 +92,10 @@ public final class MbrFile implements AutoCloseable {
             }
             Mbr mbr =
                     MbrFormat.parse(
-                            text, ClusterFiles.publicKey(identity.resolve("cluster-pub.pem")));
-            MbrFile opened = new MbrFile(file, ClusterFiles.readClusterKey(identity), retry, mbr);
+                            text,
+                            ClusterFolderLayout.publicKey(identity.resolve("cluster-pub.pem")));
+            MbrFile opened =
+                    new MbrFile(file, ClusterFolderLayout.readClusterKey(identity), retry, mbr);
             opened.carryKeys(MbrKeys.in(text), identity);
             return opened;
         } catch (FormatException e) {
@@ -111,15 +113,16 @@ public final class MbrFile implements AutoCloseable {
     private synchronized void carryKeys(Optional<MbrKeys> had, Path identity) {
         had.ifPresent(keys -> keysLine = MbrFormat.keysLine(keys.toJson()));
         Path home = identity.resolveSibling("");
-        if (!Files.isDirectory(ClusterFiles.members(home))) {
+        if (!Files.isDirectory(ClusterFolderLayout.members(home))) {
             return;
         }
         try {
-            Keepsakes issuer = Keepsakes.issuer(home);
+            EscrowedFiles issuer = EscrowedFiles.issuer(home);
             if (had.filter(keys -> keys.issuer().equals(issuer)).isEmpty()) {
                 KeyPair pair =
                         new KeyPair(
-                                ClusterFiles.readPublicKey(identity.resolve("cluster-pub.pem")),
+                                ClusterFolderLayout.readPublicKey(
+                                        identity.resolve("cluster-pub.pem")),
                                 key);
                 keysLine =
                         MbrFormat.keysLine(
@@ -147,11 +150,11 @@ public final class MbrFile implements AutoCloseable {
      * Takes a changed record over; its file follows, now or when it can be written again. An older one is passed over:
      * a log is applied again from its beginning, and the sites of that time must not come back.
      *
-     * @param promise the highest epoch that this node has obeyed; see {@link SiteChanges#hasLost}
+     * @param promise the highest epoch that this node has obeyed; see {@link TopologyChanges#hasLost}
      */
     public synchronized void update(Mbr next, Epoch promise) {
         if (next.isOlderThan(current)
-                && !SiteChanges.hasLost(
+                && !TopologyChanges.hasLost(
                         current.epoch(),
                         next.epoch(),
                         next.revision() > current.revision(),

@@ -5,20 +5,20 @@ import io.holdfast.agent.proto.v1.RequestContext;
 import io.holdfast.catalog.CatalogPiece;
 import io.holdfast.chunk.ChunkId;
 import io.holdfast.chunk.EndedJobs;
-import io.holdfast.chunk.Mender;
+import io.holdfast.chunk.FrameRepairer;
 import io.holdfast.chunk.PieceHeader;
 import io.holdfast.chunk.folder.FolderChunkStore;
-import io.holdfast.common.Alarms;
-import io.holdfast.node.state.Catalogs;
-import io.holdfast.node.state.Pools;
-import io.holdfast.node.state.RecordView;
-import io.holdfast.node.state.Tempo;
-import io.holdfast.replication.pool.Leveller;
-import io.holdfast.replication.pool.MemberClient;
-import io.holdfast.replication.pool.PoolGrid;
-import io.holdfast.replication.pool.PoolRecord;
+import io.holdfast.common.SecurityAlarms;
+import io.holdfast.node.state.CatalogResponses;
+import io.holdfast.node.state.IdleBackoff;
+import io.holdfast.node.state.PoolQueries;
+import io.holdfast.node.state.StateQueries;
+import io.holdfast.replication.pool.PoolGridMembership;
+import io.holdfast.replication.pool.PoolMemberClient;
+import io.holdfast.replication.pool.PoolRebalancer;
+import io.holdfast.replication.pool.PoolStateView;
 import io.holdfast.replication.state.ClusterState;
-import io.holdfast.replication.state.Expiry;
+import io.holdfast.replication.state.ExpiredPiece;
 import io.holdfast.standard.DeviceResource;
 import io.holdfast.standard.Endpoint;
 import io.holdfast.standard.Epoch;
@@ -26,14 +26,14 @@ import io.holdfast.standard.PoolMap;
 import io.holdfast.standard.PoolResource;
 import io.holdfast.standard.Site;
 import io.holdfast.storage.client.StorageClient;
-import io.holdfast.storage.grid.Grids;
-import io.holdfast.storage.service.CollectorService;
-import io.holdfast.storage.service.PoolSeat;
+import io.holdfast.storage.grid.GridEngine;
+import io.holdfast.storage.service.GcService;
+import io.holdfast.storage.service.PoolAssignment;
 import io.holdfast.storage.service.StorageService;
 import io.holdfast.transport.tls.ChannelCache;
 import io.holdfast.transport.tls.PeerIdentity;
 import io.holdfast.transport.tls.TlsMaterial;
-import io.holdfast.transport.wire.Wire;
+import io.holdfast.transport.wire.WireCodec;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.time.Instant;
@@ -53,7 +53,7 @@ import java.util.function.Supplier;
 import java.util.stream.Collectors;
 
 /** This node's storage as a member of a pool, whenever the record makes it one. Until then it dials nobody. Thread-safe. */
-public final class PoolMember implements PoolSeat, PoolRecord, AutoCloseable {
+public final class PoolMember implements PoolAssignment, PoolStateView, AutoCloseable {
     private static final Duration BUSY = Duration.ofSeconds(1);
     private static final Duration CALM = Duration.ofSeconds(10);
 
@@ -63,18 +63,18 @@ public final class PoolMember implements PoolSeat, PoolRecord, AutoCloseable {
     private final Supplier<RequestContext> contexts;
     private final ChannelCache channels;
     private final InstantSource clock;
-    private final PieceWords words;
+    private final PieceStatusLookup words;
     private final BooleanSupplier booting;
-    private final Leveller leveller;
-    private final PoolGrid grid;
+    private final PoolRebalancer rebalancer;
+    private final PoolGridMembership grid;
     private volatile IntSupplier writers = () -> 0;
-    private volatile Function<UUID, Mender.Budget> budgets;
-    private volatile Seat seat = new Seat(List.of(), Optional.empty());
+    private volatile Function<UUID, FrameRepairer.Budget> budgets;
+    private volatile Assignment seat = new Assignment(List.of(), Optional.empty());
     private volatile Over over =
             new Over(ClusterState.empty(), 0, new Ended(Set.of(), EndedJobs.NONE));
 
     /** The pool, as one list of all pools has it. */
-    private record Seat(List<PoolResource> all, Optional<PoolResource> own) {}
+    private record Assignment(List<PoolResource> all, Optional<PoolResource> own) {}
 
     /** What has ended, as one state says in one minute. */
     private record Over(ClusterState state, long minute, Ended ended) {}
@@ -94,48 +94,49 @@ public final class PoolMember implements PoolSeat, PoolRecord, AutoCloseable {
             Supplier<ClusterState> record,
             TlsMaterial tls,
             Supplier<Epoch> epoch,
-            Mender.Other far,
-            Function<UUID, Catalogs<CatalogPiece>> rows,
+            FrameRepairer.RemoteStore far,
+            Function<UUID, CatalogResponses<CatalogPiece>> rows,
             BooleanSupplier booting,
             Path work,
-            Alarms alarms,
+            SecurityAlarms alarms,
             InstantSource clock) {
-        this.budgets = _ -> Mender.Budget.unlimited(store);
-        this.words = new PieceWords(rows);
+        this.budgets = _ -> FrameRepairer.Budget.unlimited(store);
+        this.words = new PieceStatusLookup(rows);
         this.booting = booting;
         this.own = own;
         this.site = site;
         this.record = record;
-        this.contexts = Wire.contexts(tls.identity().cluster(), epoch);
+        this.contexts = WireCodec.contexts(tls.identity().cluster(), epoch);
         this.channels = new ChannelCache(tls, alarms);
         this.clock = clock;
-        this.leveller =
-                new Leveller(
+        this.rebalancer =
+                new PoolRebalancer(
                         tls.identity().id(),
                         store,
                         this,
-                        member -> new MemberClient(channel(member), contexts),
+                        member -> new PoolMemberClient(channel(member), contexts),
                         far,
                         () -> writers.getAsInt(),
                         clock);
         this.grid =
-                new PoolGrid(
+                new PoolGridMembership(
                         tls.identity().id(),
-                        leveller::standing,
-                        (hosts, answers) -> Grids.load().start(tls, hosts, work, answers, alarms));
-        store.poolWith(leveller);
+                        rebalancer::standing,
+                        (hosts, answers) ->
+                                GridEngine.load().start(tls, hosts, work, answers, alarms));
+        store.poolWith(rebalancer);
     }
 
     private Channel channel(PoolMap.Member member) {
         return channels.channel(member.endpoint(), PeerIdentity.STORAGE, member.node());
     }
 
-    public PoolGrid grid() {
+    public PoolGridMembership grid() {
         return grid;
     }
 
-    public Leveller leveller() {
-        return leveller;
+    public PoolRebalancer leveller() {
+        return rebalancer;
     }
 
     /** Lets a storage commit with the other members; before it is served. */
@@ -146,26 +147,26 @@ public final class PoolMember implements PoolSeat, PoolRecord, AutoCloseable {
     }
 
     /** Begins to level, if the record has a pool for it by now; has a grid while that changes. */
-    public void follow(Tempo tempo) {
-        leveller.follow(() -> tempo.isCalm() ? CALM : BUSY);
+    public void follow(IdleBackoff backoff) {
+        rebalancer.follow(() -> backoff.isCalm() ? CALM : BUSY);
         grid.follow(pool());
     }
 
     /** The same, with what keeps the pool's members from sweeping. */
-    public CollectorService.Local pinned(CollectorService.Local here) {
+    public GcService.Local pinned(GcService.Local here) {
         Set<String> pins = new TreeSet<>(here.pins());
-        pins.addAll(leveller.pins());
-        return new CollectorService.Local(here.settled(), here.role(), pins);
+        pins.addAll(rebalancer.pins());
+        return new GcService.Local(here.settled(), here.role(), pins);
     }
 
     @Override
     @SuppressWarnings("ReferenceEquality") // asked for each frame of a walk
     public Optional<PoolResource> pool() {
         ClusterState state = record.get();
-        List<PoolResource> all = Pools.of(state);
-        Seat known = seat;
+        List<PoolResource> all = PoolQueries.of(state);
+        Assignment known = seat;
         if (known.all() != all) {
-            known = new Seat(all, Pools.ofStore(state, own));
+            known = new Assignment(all, PoolQueries.ofStore(state, own));
             seat = known;
         }
         return known.own();
@@ -177,13 +178,13 @@ public final class PoolMember implements PoolSeat, PoolRecord, AutoCloseable {
     }
 
     @Override
-    public Mender.Budget budget(UUID client) {
+    public FrameRepairer.Budget budget(UUID client) {
         return budgets.apply(client);
     }
 
     @Override
     public long moveRate() {
-        RecordView lookup = RecordView.in(record.get());
+        StateQueries lookup = StateQueries.in(record.get());
         Optional<Endpoint> name = pool().map(PoolResource::storage);
         return lookup.devices().stream()
                 .filter(device ->
@@ -206,9 +207,9 @@ public final class PoolMember implements PoolSeat, PoolRecord, AutoCloseable {
             Set<ChunkId> expired =
                     state.expiries().stream()
                             .filter(expiry -> expiry.isAt(site))
-                            .map(Expiry::header)
+                            .map(ExpiredPiece::header)
                             .collect(Collectors.toSet());
-            known = new Over(state, minute, new Ended(expired, StoreCollectors.ended(state, now)));
+            known = new Over(state, minute, new Ended(expired, StoreGcClients.ended(state, now)));
         }
         over = new Over(state, minute, known.ended());
         return known.ended();
@@ -216,19 +217,19 @@ public final class PoolMember implements PoolSeat, PoolRecord, AutoCloseable {
 
     @Override
     public Set<ChunkId> proven() {
-        return StoreCare.proven(record.get(), own, site).orElse(Set.of());
+        return StoreRepairService.proven(record.get(), own, site).orElse(Set.of());
     }
 
     @Override
     public Set<ChunkId> stored() {
-        return StoreCare.stored(record.get(), own, site);
+        return StoreRepairService.stored(record.get(), own, site);
     }
 
     @Override
     public Set<ChunkId> spare() {
         return record.get().expiries().stream()
                 .filter(expiry -> expiry.isAt(site) && !expiry.isEverywhere())
-                .map(Expiry::header)
+                .map(ExpiredPiece::header)
                 .collect(Collectors.toSet());
     }
 
@@ -238,7 +239,7 @@ public final class PoolMember implements PoolSeat, PoolRecord, AutoCloseable {
     }
 
     @Override
-    public Word wordOn(PieceHeader piece) {
+    public PieceStatus wordOn(PieceHeader piece) {
         return words.on(record.get(), piece);
     }
 
@@ -265,7 +266,7 @@ public final class PoolMember implements PoolSeat, PoolRecord, AutoCloseable {
     @Override
     public void close() {
         grid.close();
-        leveller.close();
+        rebalancer.close();
         channels.close();
     }
 }

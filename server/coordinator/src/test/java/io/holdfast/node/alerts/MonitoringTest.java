@@ -79,8 +79,8 @@ class MonitoringTest {
 
     @Test
     void prometheusAndThePageCallTheSameThingsAWarning() throws IOException {
-        Set<String> needs = new TreeSet<>(Notice.WARNINGS);
-        needs.removeAll(Set.of("test", "warned-backup", Notice.SWITCHOVER));
+        Set<String> needs = new TreeSet<>(AlertLine.WARNINGS);
+        needs.removeAll(Set.of("test", "warned-backup", AlertLine.SWITCHOVER));
         assertThat(found("rules.yml", "kind[=!]~\"([^\"]+)"))
                 .hasSize(2)
                 .containsOnly(String.join("|", needs));

@@ -6,12 +6,12 @@ import com.google.protobuf.ByteString;
 import io.holdfast.agent.proto.v1.DomainMove;
 import io.holdfast.agent.proto.v1.DomainMoveTerms;
 import io.holdfast.agent.proto.v1.TellReply;
-import io.holdfast.node.init.RecordedKey;
+import io.holdfast.node.init.AgentPublicKey;
 import io.holdfast.node.state.TestCluster;
 import io.holdfast.standard.Resource;
 import io.holdfast.standard.Site;
 import io.holdfast.transport.auth.CertificateAuthority;
-import io.holdfast.transport.wire.Wire;
+import io.holdfast.transport.wire.WireCodec;
 import java.security.PublicKey;
 import java.security.SecureRandom;
 import java.time.Instant;
@@ -28,7 +28,7 @@ class DomainMoveDeliveryTest {
             DomainMove.newBuilder()
                     .setTerms(
                             DomainMoveTerms.newBuilder()
-                                    .setDomain(Wire.bytes(PAYROLL))
+                                    .setDomain(WireCodec.bytes(PAYROLL))
                                     .addRecipients(
                                             DomainMoveTerms.Recipient.newBuilder()
                                                     .setKey(
@@ -47,15 +47,18 @@ class DomainMoveDeliveryTest {
                 TestCluster.client("db1", "127.10.11.24:3456", "")
                         .toResource(UUID.randomUUID())
                         .withOptional(
-                                RecordedKey.field(Site.LOCAL),
-                                new RecordedKey(Instant.EPOCH, recorded).print());
+                                AgentPublicKey.field(Site.LOCAL),
+                                new AgentPublicKey(Instant.EPOCH, recorded).print());
         return DomainMoveDelivery.failure(client, Site.LOCAL, move, reply)
                 .map(e -> e.getMessage() + ". " + e.next());
     }
 
     @Test
     void anAgentThatTellsTheNewDomainHasMoved() {
-        assertThat(failure(agent, TellReply.newBuilder().setDomain(Wire.bytes(PAYROLL)).build()))
+        assertThat(
+                        failure(
+                                agent,
+                                TellReply.newBuilder().setDomain(WireCodec.bytes(PAYROLL)).build()))
                 .isEmpty();
     }
 
@@ -63,7 +66,7 @@ class DomainMoveDeliveryTest {
     void anAgentThatRefusesIsQuotedWithTheRemedy() {
         TellReply reply =
                 TellReply.newBuilder()
-                        .setDomain(Wire.bytes(new UUID(1, 1)))
+                        .setDomain(WireCodec.bytes(new UUID(1, 1)))
                         .setMoveRefused("the signer is revoked")
                         .build();
         assertThat(failure(agent, reply).orElseThrow())

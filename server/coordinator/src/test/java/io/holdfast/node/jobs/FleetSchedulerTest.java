@@ -5,10 +5,10 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.holdfast.node.api.ApiException;
 import io.holdfast.node.api.ClientView;
 import io.holdfast.node.api.Requests;
-import io.holdfast.node.state.RecordView;
+import io.holdfast.node.state.StateQueries;
 import io.holdfast.node.state.TestCluster;
-import io.holdfast.node.view.Needs.Fact;
-import io.holdfast.node.view.ScheduledBackups;
+import io.holdfast.node.view.BackupFreshness;
+import io.holdfast.node.view.HealthChecks.Fact;
 import io.holdfast.replication.state.ClusterState;
 import io.holdfast.replication.state.JobRecord;
 import io.holdfast.replication.state.JobState;
@@ -39,7 +39,7 @@ class FleetSchedulerTest {
     private TestCluster cluster =
             TestCluster.create().delete(TestCluster.CRIT).delete(TestCluster.NONCRIT);
     private Instant now = OPENS.minusSeconds(5);
-    private Scheduler scheduler = leader();
+    private JobScheduler scheduler = leader();
     private final List<JobRecord> begun = new ArrayList<>();
 
     @BeforeEach
@@ -70,15 +70,15 @@ class FleetSchedulerTest {
         cluster.set(TestCluster.NIGHTLY, fields);
     }
 
-    private Scheduler leader() {
-        Scheduler next = new Scheduler(() -> cluster.state(), () -> now);
+    private JobScheduler leader() {
+        JobScheduler next = new JobScheduler(() -> cluster.state(), () -> now);
         next.startsWith(this::open);
         return next;
     }
 
     private void open(Requests.Backup backup) {
         cluster.pass(Duration.ofMillis(Math.max(0, now.toEpochMilli() - cluster.now() / 1000)));
-        RecordView.Client client = cluster.lookup().client(backup.client());
+        StateQueries.Client client = cluster.lookup().client(backup.client());
         UUID job = backup.operation();
         begun.add(
                 cluster.open(
@@ -105,7 +105,7 @@ class FleetSchedulerTest {
     }
 
     private List<Fact> late() {
-        return ScheduledBackups.facts(cluster.lookup(), now).stream()
+        return BackupFreshness.facts(cluster.lookup(), now).stream()
                 .filter(fact -> fact instanceof Fact.Backup backup && backup.openMicros().isEmpty())
                 .toList();
     }
@@ -114,7 +114,7 @@ class FleetSchedulerTest {
     void aWindowSpreadsTheStartsAsTheListOfClientsForetells() {
         plan(Map.of("window", "22:00-23:00"));
         Map<UUID, Long> foretold =
-                ScheduledBackups.clients(cluster.lookup(), now).stream()
+                BackupFreshness.clients(cluster.lookup(), now).stream()
                         .collect(Collectors.toMap(ClientView::id, c -> c.nextBackup().micros()));
 
         run(Duration.ofMinutes(20), true);
@@ -150,7 +150,7 @@ class FleetSchedulerTest {
     @Test
     void afterAFailoverCriticalClientsGoFirstAndNobodyIsLeftOut() {
         run(Duration.ofMinutes(10), false);
-        assertThat(begun).hasSize(StartQueue.PLACES);
+        assertThat(begun).hasSize(DueBackupQueue.PLACES);
         assertThat(late()).as("who waits behind others is not missed").isEmpty();
         JobRecord safe = cluster.markProtected(cluster.complete(begun.get(5)));
         cluster.complete(begun.get(6)); // its piece has not reached DR
@@ -159,7 +159,7 @@ class FleetSchedulerTest {
         cluster = cluster.failover(new Epoch(2, Site.DR));
         scheduler = leader();
         run(Duration.ofMinutes(1), false);
-        assertThat(begun).as("no stampede").hasSize(StartQueue.PLACES);
+        assertThat(begun).as("no stampede").hasSize(DueBackupQueue.PLACES);
         assertThat(begun.subList(0, 4)).allMatch(this::isCritical);
         run(Duration.ofMinutes(2), true);
         scheduler = leader();
@@ -317,7 +317,7 @@ class FleetSchedulerTest {
                 if (job.continues().isEmpty()) {
                     JobRecord stopped = cluster.end(job, JobState.CHECKPOINTED, "");
                     cluster.apply(
-                            Checkpoints.successor(
+                            JobDrainPlanner.successor(
                                     cluster.lookup(), stopped, cluster.lookup().client("c9")));
                 }
             }
@@ -330,7 +330,7 @@ class FleetSchedulerTest {
 
         run(Duration.ofSeconds(30), false);
 
-        assertThat(cluster.state().openJobs()).hasSize(StartQueue.PLACES);
+        assertThat(cluster.state().openJobs()).hasSize(DueBackupQueue.PLACES);
         assertThat(cluster.state().openJobs()).filteredOn(j -> j.client().equals(thief)).hasSize(1);
     }
 }

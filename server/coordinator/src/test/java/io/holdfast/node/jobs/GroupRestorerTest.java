@@ -9,9 +9,9 @@ import static io.holdfast.node.api.GroupRestoreApi.DeviceResult.UNCHANGED;
 import static io.holdfast.node.api.GroupRestoreApi.DeviceResult.UNKNOWN;
 import static io.holdfast.node.api.GroupRestoreApi.DeviceResult.WAITING;
 import static io.holdfast.node.api.GroupRestoreApi.DeviceResult.WOULD_RESTORE;
-import static io.holdfast.node.jobs.Estate.FACTORY;
-import static io.holdfast.node.jobs.Estate.NORTH;
-import static io.holdfast.node.jobs.Estate.SOUTH;
+import static io.holdfast.node.jobs.DeviceFleet.FACTORY;
+import static io.holdfast.node.jobs.DeviceFleet.NORTH;
+import static io.holdfast.node.jobs.DeviceFleet.SOUTH;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.assertj.core.api.Assertions.tuple;
@@ -25,15 +25,15 @@ import io.holdfast.node.api.GroupRestoreApi.GroupState;
 import io.holdfast.node.api.GroupRestoreApi.ReferenceBackup;
 import io.holdfast.node.api.StatusView.Need;
 import io.holdfast.node.client.ApiJson;
-import io.holdfast.node.jobs.Estate.House;
+import io.holdfast.node.jobs.DeviceFleet.House;
 import io.holdfast.node.state.TestCluster;
-import io.holdfast.node.view.GroupNeeds;
-import io.holdfast.node.view.Needs;
+import io.holdfast.node.view.GroupRestoreHealthChecks;
+import io.holdfast.node.view.HealthChecks;
 import io.holdfast.standard.Deed;
 import io.holdfast.standard.Epoch;
 import io.holdfast.standard.Resource;
 import io.holdfast.standard.Site;
-import io.holdfast.web.http.Allowance;
+import io.holdfast.web.http.RequestBodyLimiter;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;
@@ -44,12 +44,12 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 class GroupRestorerTest {
-    private final Estate estate = new Estate(TestCluster.create());
+    private final DeviceFleet fleet = new DeviceFleet(TestCluster.create());
 
     GroupRestorerTest() throws Exception {}
 
     private GroupRestore run(boolean dryRun) {
-        return estate.finish(estate.leader(), estate.start(estate.plan(dryRun)));
+        return fleet.finish(fleet.leader(), fleet.start(fleet.plan(dryRun)));
     }
 
     @Test
@@ -64,8 +64,8 @@ class GroupRestorerTest {
     @Tag("seldom")
     void theSameOverTlsWithAKeyAndAListenerForEachDevice() throws Exception {
         buildFiveThousand();
-        try (Wires wires = new Wires(estate)) {
-            for (House house : estate.houses) {
+        try (DeviceNetwork wires = new DeviceNetwork(fleet)) {
+            for (House house : fleet.houses) {
                 wires.connect(house, house.id);
             }
             restoreFiveThousand();
@@ -75,9 +75,9 @@ class GroupRestorerTest {
     @Test
     @Tag("slow")
     void aDeviceThatAnswersAtItsNeighboursAddressIsSentNothing() throws Exception {
-        House honest = estate.house(NORTH);
-        House taken = estate.house(SOUTH);
-        try (Wires wires = new Wires(estate)) {
+        House honest = fleet.house(NORTH);
+        House taken = fleet.house(SOUTH);
+        try (DeviceNetwork wires = new DeviceNetwork(fleet)) {
             wires.connect(honest, honest.id);
             wires.connect(taken, honest.id);
 
@@ -86,53 +86,53 @@ class GroupRestorerTest {
                     .containsExactly(RESTORED, FAILED);
         }
         assertThat(taken.seen).isEmpty();
-        assertThat(estate.alarms).isNotEmpty();
+        assertThat(fleet.alarms).isNotEmpty();
     }
 
     private void buildFiveThousand() {
         for (int i = 0; i < 5_000; i++) {
-            estate.house(i % 100 == 99 ? "Other Inc. door lock" : i % 2 == 0 ? NORTH : SOUTH)
+            fleet.house(i % 100 == 99 ? "Other Inc. door lock" : i % 2 == 0 ? NORTH : SOUTH)
                             .silent =
                     i % 50 == 7 ? 3 : 0;
         }
     }
 
     private void restoreFiveThousand() {
-        House liar = estate.houses.get(10);
+        House liar = fleet.houses.get(10);
         liar.tag = SOUTH;
-        estate.houses.get(4_000).silent = Integer.MAX_VALUE;
-        GroupPlan plan = estate.plan(false);
-        assertThat(ApiJson.print(plan).length()).isLessThan(Allowance.LARGEST / 2);
-        UUID job = estate.start(plan);
+        fleet.houses.get(4_000).silent = Integer.MAX_VALUE;
+        GroupPlan plan = fleet.plan(false);
+        assertThat(ApiJson.print(plan).length()).isLessThan(RequestBodyLimiter.LARGEST / 2);
+        UUID job = fleet.start(plan);
 
         // The site is lost when 2,000 devices were called; its last entries do not reach the other
         // site.
-        TestCluster local = estate.cluster;
+        TestCluster local = fleet.cluster;
         AtomicInteger dialled = new AtomicInteger();
         AtomicReference<TestCluster> dr = new AtomicReference<>();
-        estate.commands = () -> dialled.get() < 2_000;
-        estate.atDial = dialled::incrementAndGet;
-        estate.beforeEntry =
+        fleet.commands = () -> dialled.get() < 2_000;
+        fleet.atDial = dialled::incrementAndGet;
+        fleet.beforeEntry =
                 () -> {
                     if (dialled.get() >= 2_000 && dr.get() == null) {
                         dr.set(local.failover(new Epoch(2, Site.DR)));
                     }
                 };
-        estate.leader().run();
-        estate.cluster = dr.get();
-        estate.commands = () -> true;
-        assertThat(estate.writes.get())
+        fleet.leader().run();
+        fleet.cluster = dr.get();
+        fleet.commands = () -> true;
+        assertThat(fleet.writes.get())
                 .isBetween(1_900, 2_000 + GroupRestorer.AT_ONCE)
-                .isGreaterThan(estate.view(job).counts().getOrDefault(RESTORED, 0));
-        estate.now = estate.now.plus(Duration.ofHours(5));
+                .isGreaterThan(fleet.view(job).counts().getOrDefault(RESTORED, 0));
+        fleet.now = fleet.now.plus(Duration.ofHours(5));
 
-        GroupRestore ended = estate.finish(estate.leader(), job);
+        GroupRestore ended = fleet.finish(fleet.leader(), job);
 
         assertThat(ended.state()).isEqualTo(GroupState.INCOMPLETE);
         assertThat(ended.counts())
                 .isEqualTo(Map.of(RESTORED, 4_948, NO_MATCH, 50, FAILED, 1, UNKNOWN, 1));
         for (int i = 0; i < 5_000; i++) {
-            House house = estate.houses.get(i);
+            House house = fleet.houses.get(i);
             GroupDevice shown = ended.devices().get(i);
             boolean restored = shown.result() == RESTORED;
             assertThat(List.of(house.name, house.plan, house.written))
@@ -143,26 +143,26 @@ class GroupRestorerTest {
                                     restored ? 1 : 0));
         }
         assertThat(liar.seen).isEmpty();
-        assertThat(estate.alarms).containsOnly("client " + liar.name + " false-report");
-        assertThat(estate.cluster.handOver("l1", local).state().reports().getFirst().resources())
+        assertThat(fleet.alarms).containsOnly("client " + liar.name + " false-report");
+        assertThat(fleet.cluster.handOver("l1", local).state().reports().getFirst().resources())
                 .as("to reconcile")
                 .isEmpty();
-        assertThat(estate.state().resources(Resource.Type.GROUP_RESTORE).toString().length())
+        assertThat(fleet.state().resources(Resource.Type.GROUP_RESTORE).toString().length())
                 .isLessThan(300_000);
     }
 
     @Test
     void eachDeviceGetsTheSettingsOfItsTagAndAResultOfItsOwn() {
-        estate.house(NORTH);
-        estate.house(SOUTH).plan = "south";
-        estate.house("Other");
-        estate.house(SOUTH).silent = 2;
-        estate.house(NORTH).lost = 1;
-        estate.house(NORTH).silent = Integer.MAX_VALUE;
-        House gone = estate.house(SOUTH);
+        fleet.house(NORTH);
+        fleet.house(SOUTH).plan = "south";
+        fleet.house("Other");
+        fleet.house(SOUTH).silent = 2;
+        fleet.house(NORTH).lost = 1;
+        fleet.house(NORTH).silent = Integer.MAX_VALUE;
+        House gone = fleet.house(SOUTH);
         gone.lost = 1;
         gone.afterTag = () -> gone.silent = Integer.MAX_VALUE;
-        estate.cluster.set(TestCluster.NONCRIT, Map.of("group", "New houses"));
+        fleet.cluster.set(TestCluster.NONCRIT, Map.of("group", "New houses"));
 
         GroupRestore job = run(false);
 
@@ -173,24 +173,26 @@ class GroupRestorerTest {
                         SKIPPED);
         assertThat(job.devices()).extracting(GroupDevice::tries).startsWith(1, 1, 1, 3, 2);
         assertThat(job.devices().get(5).tries()).as("in ten minutes").isBetween(10, 20);
-        assertThat(estate.houses)
+        assertThat(fleet.houses)
                 .extracting(h -> h.plan)
                 .containsExactly("north", "south", FACTORY, "south", "north", FACTORY, "south");
-        assertThat(estate.houses).extracting(h -> h.written).containsExactly(1, 0, 0, 1, 1, 0, 1);
-        assertThat(estate.houses.get(2).seen).isEmpty();
-        assertThat(estate.deeds)
+        assertThat(fleet.houses).extracting(h -> h.written).containsExactly(1, 0, 0, 1, 1, 0, 1);
+        assertThat(fleet.houses.get(2).seen).isEmpty();
+        assertThat(fleet.deeds)
                 .singleElement()
                 .extracting(Deed::detail)
                 .asString()
                 .contains("INCOMPLETE: 3 RESTORED, 1 UNCHANGED");
-        GroupJob kept = GroupJob.find(estate.state(), job.id()).orElseThrow();
+        GroupRestoreJob kept = GroupRestoreJob.find(fleet.state(), job.id()).orElseThrow();
         assertThat(kept.terms().order()).isEmpty();
-        assertThat(kept.devices(estate.state())).extracting(GroupJob.Device::pads).containsOnly("");
+        assertThat(kept.devices(fleet.state()))
+                .extracting(GroupRestoreJob.Device::pads)
+                .containsOnly("");
     }
 
     @Test
     void aDryRunSendsNoSettings() {
-        House house = estate.house(SOUTH);
+        House house = fleet.house(SOUTH);
 
         GroupRestore job = run(true);
 
@@ -204,9 +206,9 @@ class GroupRestorerTest {
 
     @Test
     void aDevicesOwnWordGetsItNothing() {
-        House stolen = estate.house(SOUTH);
-        estate.cluster.put(estate.untagged(stolen));
-        estate.house(NORTH);
+        House stolen = fleet.house(SOUTH);
+        fleet.cluster.put(fleet.untagged(stolen));
+        fleet.house(NORTH);
 
         assertThat(run(true).devices().getFirst().result().isGood()).isFalse();
         GroupRestore job = run(false);
@@ -216,25 +218,25 @@ class GroupRestorerTest {
                 .extracting(d -> d.result().name(), GroupDevice::tag, GroupDevice::reference)
                 .containsExactly(
                         tuple("UNCONFIRMED", SOUTH, "south"), tuple("RESTORED", NORTH, "north"));
-        assertThat(estate.alarms).isEmpty();
+        assertThat(fleet.alarms).isEmpty();
     }
 
     @Test
     void aLiarGetsOneKindAtMostAndHarmsNobodyElse() {
-        House greedy = estate.house(NORTH);
+        House greedy = fleet.house(NORTH);
         greedy.lost = 1;
 
-        estate.house(SOUTH).tag = "\u001b[2J" + SOUTH;
-        estate.house(SOUTH).tag = SOUTH.repeat(100);
-        House turning = estate.house(NORTH);
+        fleet.house(SOUTH).tag = "\u001b[2J" + SOUTH;
+        fleet.house(SOUTH).tag = SOUTH.repeat(100);
+        House turning = fleet.house(NORTH);
         turning.afterTag = () -> turning.tag = SOUTH;
-        estate.house(SOUTH);
-        UUID id = estate.start(estate.plan(false));
-        GroupRestorer leader = estate.leader();
+        fleet.house(SOUTH);
+        UUID id = fleet.start(fleet.plan(false));
+        GroupRestorer leader = fleet.leader();
         leader.run();
         greedy.tag = SOUTH;
 
-        GroupRestore job = estate.finish(leader, id);
+        GroupRestore job = fleet.finish(leader, id);
 
         assertThat(job.devices())
                 .extracting(GroupDevice::result)
@@ -242,23 +244,23 @@ class GroupRestorerTest {
         assertThat(greedy.seen).hasSize(1);
         assertThat(turning.plan).isEqualTo(FACTORY);
         assertThat(job.toString()).doesNotContain("\u001b").hasSizeLessThan(3_000);
-        assertThat(estate.alarms).hasSize(3).allMatch(alarm -> alarm.endsWith("false-report"));
+        assertThat(fleet.alarms).hasSize(3).allMatch(alarm -> alarm.endsWith("false-report"));
     }
 
     @Test
     void aBackupThatCannotBeReadIsWaitedForAndThenNamed() {
-        estate.house(NORTH);
-        estate.house(SOUTH);
-        List<UUID> pieces = List.copyOf(estate.rows.keySet());
-        SettingsPiece north = estate.stored.get(pieces.getFirst());
-        estate.stored.clear();
-        UUID id = estate.start(estate.plan(false));
-        GroupRestorer leader = estate.leader();
+        fleet.house(NORTH);
+        fleet.house(SOUTH);
+        List<UUID> pieces = List.copyOf(fleet.rows.keySet());
+        SettingsPiece north = fleet.stored.get(pieces.getFirst());
+        fleet.stored.clear();
+        UUID id = fleet.start(fleet.plan(false));
+        GroupRestorer leader = fleet.leader();
         leader.run();
-        assertThat(estate.view(id).counts()).isEqualTo(Map.of(WAITING, 2));
-        estate.stored.put(pieces.getFirst(), north);
+        assertThat(fleet.view(id).counts()).isEqualTo(Map.of(WAITING, 2));
+        fleet.stored.put(pieces.getFirst(), north);
 
-        GroupRestore job = estate.finish(leader, id);
+        GroupRestore job = fleet.finish(leader, id);
 
         assertThat(job.devices()).extracting(GroupDevice::result).containsExactly(RESTORED, FAILED);
         assertThat(job.devices().getLast().message())
@@ -267,35 +269,35 @@ class GroupRestorerTest {
 
     @Test
     void whatIsNotStartedOrCancelledAsksNobody() {
-        House house = estate.house(NORTH);
-        UUID lapsing = estate.prepare(estate.plan(false));
-        UUID cancelled = estate.start(estate.plan(false));
-        estate.set(cancelled, GroupState.CANCELLING);
+        House house = fleet.house(NORTH);
+        UUID lapsing = fleet.prepare(fleet.plan(false));
+        UUID cancelled = fleet.start(fleet.plan(false));
+        fleet.set(cancelled, GroupState.CANCELLING);
 
-        estate.leader().run();
-        assertThat(estate.view(lapsing).state()).isEqualTo(GroupState.PREPARED);
-        estate.now = estate.now.plus(Duration.ofDays(8));
-        estate.leader().run();
+        fleet.leader().run();
+        assertThat(fleet.view(lapsing).state()).isEqualTo(GroupState.PREPARED);
+        fleet.now = fleet.now.plus(Duration.ofDays(8));
+        fleet.leader().run();
 
         for (UUID job : List.of(lapsing, cancelled)) {
-            assertThat(estate.view(job).state()).isEqualTo(GroupState.CANCELLED);
-            assertThat(estate.view(job).counts()).isEqualTo(Map.of(SKIPPED, 1));
+            assertThat(fleet.view(job).state()).isEqualTo(GroupState.CANCELLED);
+            assertThat(fleet.view(job).counts()).isEqualTo(Map.of(SKIPPED, 1));
         }
         assertThat(house.seen).isEmpty();
     }
 
     private String south() {
-        return "agent/" + List.copyOf(estate.rows.values()).getLast().client();
+        return "agent/" + List.copyOf(fleet.rows.values()).getLast().client();
     }
 
     @Test
     void aRevokedReferenceIsRefusedUnlessItsBackupWasChosen() {
-        estate.house(SOUTH);
-        estate.revoke(south());
+        fleet.house(SOUTH);
+        fleet.revoke(south());
         assertThatThrownBy(() -> run(false))
                 .hasMessageContaining("south was revoked after its backup");
 
-        estate.chosen = true;
+        fleet.chosen = true;
         GroupRestore job = run(false);
 
         assertThat(job.state()).isEqualTo(GroupState.COMPLETE);
@@ -308,62 +310,58 @@ class GroupRestorerTest {
     void revokingAReferenceEndsAJobInTheMiddleOfItsPass() {
         int count = 60;
         for (int i = 0; i < count; i++) {
-            estate.house(SOUTH);
+            fleet.house(SOUTH);
         }
-        estate.chosen = true;
+        fleet.chosen = true;
         AtomicInteger asked = new AtomicInteger();
-        estate.commands =
+        fleet.commands =
                 () -> {
                     int times = asked.incrementAndGet();
                     if (times == 10 || times == 30) {
-                        estate.revoke(times == 10 ? "agent/" + TestCluster.CRIT : south());
+                        fleet.revoke(times == 10 ? "agent/" + TestCluster.CRIT : south());
                     }
                     return true;
                 };
 
         GroupRestore job = run(false);
 
-        assertThat(estate.writes.get())
+        assertThat(fleet.writes.get())
                 .as("another client's revocation ends nothing")
                 .isBetween(11, 30);
         assertThat(job.state()).isEqualTo(GroupState.INCOMPLETE);
         assertThat(job.counts())
                 .isEqualTo(
-                        Map.of(
-                                RESTORED,
-                                estate.writes.get(),
-                                SKIPPED,
-                                count - estate.writes.get()));
+                        Map.of(RESTORED, fleet.writes.get(), SKIPPED, count - fleet.writes.get()));
         assertThat(job.devices().getLast().message()).contains("south was revoked");
     }
 
     @Test
     void revokingTheOperatorEndsWhatWaitsForASecondPerson() {
-        estate.house(NORTH);
-        UUID id = estate.prepare(estate.plan(false));
-        estate.revoke("operator/ada");
+        fleet.house(NORTH);
+        UUID id = fleet.prepare(fleet.plan(false));
+        fleet.revoke("operator/ada");
 
-        GroupRestore job = estate.finish(estate.leader(), id);
+        GroupRestore job = fleet.finish(fleet.leader(), id);
 
         assertThat(job.state()).isEqualTo(GroupState.CANCELLED);
         assertThat(job.devices().getFirst().message()).contains("Operator ada was revoked");
     }
 
     private List<Need> needs(Duration later) {
-        long now = estate.now.plus(later).toEpochMilli() * 1000;
-        return Needs.of(GroupNeeds.facts(estate.state(), now), now);
+        long now = fleet.now.plus(later).toEpochMilli() * 1000;
+        return HealthChecks.of(GroupRestoreHealthChecks.facts(fleet.state(), now), now);
     }
 
     @Test
     void anIncompleteOneNeedsSomebodyForADayOrUntilALaterOneIsComplete() {
-        estate.house(NORTH);
-        House odd = estate.house("Other");
+        fleet.house(NORTH);
+        House odd = fleet.house("Other");
         run(true);
         assertThat(needs(Duration.ZERO)).as("a dry run").isEmpty();
 
         UUID job = run(false).id();
         odd.tag = SOUTH;
-        estate.cluster.set(odd.id, Map.of("tag", SOUTH));
+        fleet.cluster.set(odd.id, Map.of("tag", SOUTH));
         assertThat(run(true).state()).isEqualTo(GroupState.COMPLETE);
         assertThat(needs(Duration.ofHours(23)))
                 .singleElement()
@@ -373,40 +371,40 @@ class GroupRestorerTest {
                 });
         assertThat(needs(Duration.ofHours(25))).isEmpty();
 
-        estate.now = estate.now.plus(Duration.ofMinutes(1));
+        fleet.now = fleet.now.plus(Duration.ofMinutes(1));
         assertThat(run(false).state()).isEqualTo(GroupState.COMPLETE);
         assertThat(needs(Duration.ZERO)).isEmpty();
     }
 
     @Test
     void theRecordKeepsFewJobs() {
-        estate.house(NORTH);
+        fleet.house(NORTH);
         UUID real = run(false).id();
         for (int i = 0; i < GroupRestorer.KEPT + 3; i++) {
             run(true);
         }
-        assertThat(GroupJob.all(estate.state()))
+        assertThat(GroupRestoreJob.all(fleet.state()))
                 .hasSize(GroupRestorer.KEPT + 1)
-                .extracting(GroupJob::id)
+                .extracting(GroupRestoreJob::id)
                 .endsWith(real);
-        assertThat(estate.state().resources(Resource.Type.GROUP_RESTORE))
+        assertThat(fleet.state().resources(Resource.Type.GROUP_RESTORE))
                 .hasSize(2 * (GroupRestorer.KEPT + 1));
 
-        for (int i = 0; i < GroupPlanner.MOST_OPEN; i++) {
-            estate.prepare(estate.plan(true));
+        for (int i = 0; i < GroupRestorePlanner.MOST_OPEN; i++) {
+            fleet.prepare(fleet.plan(true));
         }
-        assertThatThrownBy(() -> estate.prepare(estate.plan(true)))
+        assertThatThrownBy(() -> fleet.prepare(fleet.plan(true)))
                 .hasMessageContaining("have not ended");
     }
 
     @Test
     void aPlanMustSayWhatWasSignedAndFitTheRecord() {
-        estate.house(NORTH);
-        GroupPlan good = estate.plan(false);
+        fleet.house(NORTH);
+        GroupPlan good = fleet.plan(false);
         List<GroupRule> everybody = List.of(new GroupRule("*", true, 0));
 
         assertThatThrownBy(() ->
-                        estate.prepare(
+                        fleet.prepare(
                                 with(
                                         good,
                                         good.referenceGroup(),
@@ -415,7 +413,7 @@ class GroupRestorerTest {
                                         good.keys())))
                 .hasMessageContaining("the signed order says something else");
         assertThatThrownBy(() ->
-                        estate.prepare(
+                        fleet.prepare(
                                 with(
                                         good,
                                         good.referenceGroup(),
@@ -424,11 +422,11 @@ class GroupRestorerTest {
                                         good.keys())))
                 .hasMessageContaining("the signed order says something else");
         assertThatThrownBy(() ->
-                        estate.prepare(
+                        fleet.prepare(
                                 with(good, "daily", good.pieces(), good.rules(), good.keys())))
                 .hasMessageContaining("no backup of a device of group 'daily'");
         assertThatThrownBy(() ->
-                        estate.prepare(
+                        fleet.prepare(
                                 with(
                                         good,
                                         good.referenceGroup(),
@@ -436,7 +434,7 @@ class GroupRestorerTest {
                                         good.rules(),
                                         List.of("AAAA"))))
                 .hasMessageContaining("a key has 3 bytes");
-        assertThat(GroupJob.all(estate.state())).isEmpty();
+        assertThat(GroupRestoreJob.all(fleet.state())).isEmpty();
     }
 
     private static GroupPlan with(

@@ -5,16 +5,16 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.assertj.core.api.Assertions.catchThrowableOfType;
 
 import io.holdfast.agent.files.FilesMethod;
-import io.holdfast.agent.method.Methods;
+import io.holdfast.agent.method.MethodRegistry;
 import io.holdfast.agent.proto.v1.JobOrder;
 import io.holdfast.agent.proto.v1.RequestContext;
 import io.holdfast.agent.proto.v1.TicketBody;
 import io.holdfast.chunk.ChunkId;
 import io.holdfast.node.api.ApiException;
-import io.holdfast.node.state.RecordView;
+import io.holdfast.node.state.StateQueries;
 import io.holdfast.node.state.TestCluster;
-import io.holdfast.replication.state.Command;
 import io.holdfast.replication.state.JobRecord;
+import io.holdfast.replication.state.StateCommand;
 import io.holdfast.standard.CatalogRecord;
 import io.holdfast.standard.Chunking;
 import io.holdfast.standard.Endpoint;
@@ -25,7 +25,7 @@ import io.holdfast.standard.Overwrite;
 import io.holdfast.standard.PolicyResource;
 import io.holdfast.standard.Retention;
 import io.holdfast.standard.Site;
-import io.holdfast.transport.wire.Wire;
+import io.holdfast.transport.wire.WireCodec;
 import java.nio.file.Path;
 import java.time.InstantSource;
 import java.util.List;
@@ -50,7 +50,7 @@ class JobPlannerTest {
                     + TestCluster.CRIT;
 
     private static RequestContext context(Epoch epoch) {
-        return Wire.context(TestCluster.CLUSTER, epoch, new UUID(5, 5));
+        return WireCodec.context(TestCluster.CLUSTER, epoch, new UUID(5, 5));
     }
 
     private static CatalogRecord piece(TestCluster cluster) {
@@ -94,7 +94,7 @@ class JobPlannerTest {
     void theIdentifiersOfABackupAreLogicalAtBothSites() {
         TestCluster local = TestCluster.create();
         for (TestCluster cluster : List.of(local, local.failover(DR))) {
-            RecordView lookup = cluster.lookup();
+            StateQueries lookup = cluster.lookup();
             Job job =
                     JobPlanner.backup(
                             lookup,
@@ -174,10 +174,10 @@ class JobPlannerTest {
         JobRecord job = cluster.backup(TestCluster.CRIT, 1);
         JobOrder order = JobPlanner.backupOrder(cluster.lookup(), job, context(TestCluster.FIRST));
         assertThat(order.getContext()).isEqualTo(context(TestCluster.FIRST));
-        assertThat(order.getJob()).isEqualTo(Wire.bytes(TestCluster.jobId(1)));
+        assertThat(order.getJob()).isEqualTo(WireCodec.bytes(TestCluster.jobId(1)));
         assertThat(order.getInput()).isEqualTo("127.10.11.22:3456?READ?/data");
         assertThat(order.getOutput()).isEqualTo(OUTPUT);
-        assertThat(order.getBackup().getPiece()).isEqualTo(Wire.bytes(TestCluster.pieceId(1)));
+        assertThat(order.getBackup().getPiece()).isEqualTo(WireCodec.bytes(TestCluster.pieceId(1)));
         assertThat(order.getBackup().getLevel()).isEqualTo("full");
         assertThat(order.getBackup().getChunking().getAverage())
                 .isEqualTo(Chunking.DEFAULT.averageBytes());
@@ -308,7 +308,7 @@ class JobPlannerTest {
             assertThat(order.getRestore().getIncludeList()).isEqualTo(include);
             assertThat(order.getRestore().getOverwrite().name()).isEqualTo(overwrite.name());
 
-            RecordView leader = cluster.reread();
+            StateQueries leader = cluster.reread();
             JobRecord reread = leader.state().job(job.id()).orElseThrow();
             assertThat(
                             JobPlanner.restoreOrder(
@@ -322,7 +322,7 @@ class JobPlannerTest {
         TestCluster cluster = TestCluster.create();
         JobRecord job = cluster.backup(TestCluster.CRIT, 1);
         JobOrder order = JobPlanner.backupOrder(cluster.lookup(), job, context(TestCluster.FIRST));
-        RecordView leader = cluster.reread();
+        StateQueries leader = cluster.reread();
         assertThat(
                         JobPlanner.backupOrder(
                                 leader,
@@ -349,10 +349,10 @@ class JobPlannerTest {
         assertThat(order.getOutput())
                 .isEqualTo("127.50.4.22:3456?WRITE:overwrite,include:etc?/target");
         assertThat(order.getRestore().getTarget()).isEqualTo("/target");
-        assertThat(order.getRestore().getPiece()).isEqualTo(Wire.bytes(row.piece()));
+        assertThat(order.getRestore().getPiece()).isEqualTo(WireCodec.bytes(row.piece()));
         assertThat(order.getRestore().getTold().getBytes()).isEqualTo(row.sizeBytes());
         assertThat(order.getRestore().getPieceHeader())
-                .isEqualTo(Wire.bytes(TestCluster.chunkId(1)));
+                .isEqualTo(WireCodec.bytes(TestCluster.chunkId(1)));
         assertThat(JobPlanner.agentOf(cluster.lookup(), job))
                 .isEqualTo(Endpoint.parse("127.50.4.22:3456"));
     }
@@ -379,7 +379,7 @@ class JobPlannerTest {
         assertThat(JobPlanner.keptOnly(cluster.lookup(), row.piece())).contains("Only site dr");
 
         // Declared lost, it is not asked; its counterpart is all there is.
-        cluster.apply(new Command.AbandonSite(Site.DR, "ada", "burnt"));
+        cluster.apply(new StateCommand.AbandonSite(Site.DR, "ada", "burnt"));
         assertThat(cluster.lookup().keeper(row.piece())).isEmpty();
         assertThat(
                         cluster.lookup()
@@ -429,7 +429,7 @@ class JobPlannerTest {
         TestCluster cluster = TestCluster.create();
         JobRecord job = cluster.complete(cluster.backup(TestCluster.CRIT, 1));
         cluster.expire(job).delete(TestCluster.CRIT);
-        RecordView lookup = cluster.lookup();
+        StateQueries lookup = cluster.lookup();
         assertThatThrownBy(() -> JobPlanner.clientOf(lookup, job))
                 .isInstanceOfSatisfying(
                         ApiException.class,
@@ -456,10 +456,10 @@ class JobPlannerTest {
 
         TicketBody ticket = JobPlanner.backupTicket(cluster.lookup(), job).build();
         assertThat(ticket.getAgent()).isEqualTo(TestCluster.CRIT.toString());
-        assertThat(Wire.uuid(ticket.getPiece(), "piece")).isEqualTo(TestCluster.pieceId(5));
-        assertThat(Wire.uuid(ticket.getJob(), "job")).isEqualTo(job.id());
+        assertThat(WireCodec.uuid(ticket.getPiece(), "piece")).isEqualTo(TestCluster.pieceId(5));
+        assertThat(WireCodec.uuid(ticket.getJob(), "job")).isEqualTo(job.id());
         assertThat(ticket.getFields().getClientName()).isEqualTo("crit");
-        assertThat(Wire.chunkIds(ticket.getPieces(), 9))
+        assertThat(WireCodec.chunkIds(ticket.getPieces(), 9))
                 .containsExactly(
                         second.pieceHeader().orElseThrow(), first.pieceHeader().orElseThrow());
 
@@ -472,7 +472,7 @@ class JobPlannerTest {
                                 header)
                         .build();
         assertThat(reading.getAgent()).isEqualTo(TestCluster.NONCRIT.toString());
-        assertThat(Wire.chunkIds(reading.getPieces(), 9)).containsExactly(header);
+        assertThat(WireCodec.chunkIds(reading.getPieces(), 9)).containsExactly(header);
         assertThat(reading.getPiece().isEmpty()).isTrue();
     }
 
@@ -499,8 +499,8 @@ class JobPlannerTest {
         Identifier output = Identifier.parse(order.getOutput());
         assertThat(output.has("numeric-owners")).isTrue();
         FilesMethod files = new FilesMethod("test", Path.of("cache"), 1, InstantSource.system());
-        assertThat(new Methods(files, List.of()).forTarget(output)).isSameAs(files);
-        assertThat(Checkpoints.message(job, Optional.empty()))
+        assertThat(new MethodRegistry(files, List.of()).forTarget(output)).isSameAs(files);
+        assertThat(JobDrainPlanner.message(job, Optional.empty()))
                 .as("no command that would restore the whole piece there")
                 .endsWith("as before, with --overwrite changed --numeric-owners");
     }

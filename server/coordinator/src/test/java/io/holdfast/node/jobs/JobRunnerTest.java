@@ -28,33 +28,33 @@ import io.holdfast.agent.proto.v1.Progress;
 import io.holdfast.catalog.CatalogDatabase;
 import io.holdfast.catalog.CatalogDatabaseConfig;
 import io.holdfast.catalog.CatalogService;
-import io.holdfast.catalog.PieceGate;
+import io.holdfast.catalog.PiecePresenceCheck;
 import io.holdfast.chunk.ChunkId;
+import io.holdfast.chunk.ChunkSealer;
 import io.holdfast.chunk.ClientKeys;
 import io.holdfast.chunk.PieceHeader;
-import io.holdfast.chunk.Sealer;
 import io.holdfast.chunk.memory.MemoryChunkStore;
-import io.holdfast.common.AlarmKeeper;
-import io.holdfast.common.Alarms;
+import io.holdfast.common.SecurityAlarmLog;
+import io.holdfast.common.SecurityAlarms;
 import io.holdfast.node.api.ApiException;
 import io.holdfast.node.rest.TestPki;
 import io.holdfast.node.site.NodeSiteHandler;
 import io.holdfast.node.state.ClusterLog;
-import io.holdfast.node.state.Peers;
+import io.holdfast.node.state.PeerClients;
 import io.holdfast.node.state.TestCluster;
-import io.holdfast.replication.raft.LineageSpec;
+import io.holdfast.replication.raft.RaftGroupSpec;
 import io.holdfast.replication.raft.RaftHost;
 import io.holdfast.replication.raft.RaftSettings;
 import io.holdfast.replication.raft.RefusedException;
 import io.holdfast.replication.raft.StorageIncarnation;
 import io.holdfast.replication.ship.ShipReport;
-import io.holdfast.replication.site.MachineReport;
+import io.holdfast.replication.site.HostHealthReport;
 import io.holdfast.replication.site.NodeStatus;
-import io.holdfast.replication.state.Command;
 import io.holdfast.replication.state.JobRecord;
 import io.holdfast.replication.state.JobState;
 import io.holdfast.replication.state.JobTotals;
-import io.holdfast.replication.state.Seed;
+import io.holdfast.replication.state.SeedSnapshot;
+import io.holdfast.replication.state.StateCommand;
 import io.holdfast.standard.CatalogRecord;
 import io.holdfast.standard.CatalogResource;
 import io.holdfast.standard.Chunking;
@@ -73,9 +73,9 @@ import io.holdfast.transport.tls.PeerIdentity;
 import io.holdfast.transport.tls.Revocation;
 import io.holdfast.transport.tls.RevocationList;
 import io.holdfast.transport.tls.TlsMaterial;
-import io.holdfast.transport.wire.Errors;
 import io.holdfast.transport.wire.RemoteException;
-import io.holdfast.transport.wire.Wire;
+import io.holdfast.transport.wire.RpcErrors;
+import io.holdfast.transport.wire.WireCodec;
 import java.io.IOException;
 import java.net.InetSocketAddress;
 import java.net.ServerSocket;
@@ -112,15 +112,15 @@ class JobRunnerTest {
     @TempDir Path temp;
     private final List<AutoCloseable> open = new ArrayList<>();
     private final List<Epoch> higher = new CopyOnWriteArrayList<>();
-    private final AlarmKeeper alarms = new AlarmKeeper(InstantSource.system());
+    private final SecurityAlarmLog alarms = new SecurityAlarmLog(InstantSource.system());
     private final MemoryChunkStore store = new MemoryChunkStore(UUID.randomUUID());
     private final TlsMaterial node = PKI.of(PeerIdentity.NODE, "l1");
     private EpochGuard guard;
     private JobRunner leader;
-    private JobJournal journal;
+    private JobProgressTracker journal;
     private RaftHost raft;
-    private Peers peers;
-    private Duration lostAfter = JobEnds.LOST_AFTER;
+    private PeerClients peers;
+    private Duration lostAfter = JobFinalizer.LOST_AFTER;
     private volatile Duration overtakenAfter = Duration.ofMinutes(1);
 
     /** Empty events that an agent tells before each outcome. */
@@ -174,7 +174,7 @@ class JobRunnerTest {
                                                 catalog,
                                                 TestCluster.CLUSTER,
                                                 guard,
-                                                PieceGate.OPEN,
+                                                PiecePresenceCheck.OPEN,
                                                 alarms))
                                 .start())
                         .port();
@@ -236,8 +236,15 @@ class JobRunnerTest {
         seed(raft, cluster);
         ClusterLog log =
                 new ClusterLog(raft, TestCluster.LOCAL_LINEAGE, guard::max, higher::add, alarms);
-        peers = own(new Peers(node, guard::max, TestCluster::mbr, alarms, InstantSource.system()));
-        journal = new JobJournal(temp.resolve("logs"));
+        peers =
+                own(
+                        new PeerClients(
+                                node,
+                                guard::max,
+                                TestCluster::mbr,
+                                alarms,
+                                InstantSource.system()));
+        journal = new JobProgressTracker(temp.resolve("logs"));
         JobRunner runner =
                 own(new JobRunner(log, peers, journal, alarms, lostAfter, () -> overtakenAfter));
         eventually("the record is here", () -> log.leads() && log.state().isSeeded());
@@ -265,16 +272,18 @@ class JobRunnerTest {
                                 RaftSettings.LOOPBACK,
                                 InstantSource.system(),
                                 why -> {}));
-        raft.createLineage(new LineageSpec(TestCluster.LOCAL_LINEAGE, List.of(raft.self(true, 1))));
+        raft.createLineage(
+                new RaftGroupSpec(TestCluster.LOCAL_LINEAGE, List.of(raft.self(true, 1))));
         return raft;
     }
 
     private static void seed(RaftHost raft, TestCluster cluster) throws Exception {
-        Command.EpochChange first =
-                Command.EpochChange.first(TestCluster.FIRST, TestCluster.LOCAL_LINEAGE, "init");
+        StateCommand.EpochChange first =
+                StateCommand.EpochChange.first(
+                        TestCluster.FIRST, TestCluster.LOCAL_LINEAGE, "init");
         for (int i = 0; ; i++) {
             try {
-                raft.seed(TestCluster.LOCAL_LINEAGE, Seed.of(cluster.state(), first));
+                raft.seed(TestCluster.LOCAL_LINEAGE, SeedSnapshot.of(cluster.state(), first));
                 return;
             } catch (RefusedException planted) {
                 return;
@@ -322,7 +331,7 @@ class JobRunnerTest {
                                         : agent.run(order))
                                 .build();
             } catch (Exception e) {
-                events.onError(Errors.fromHandler(e));
+                events.onError(RpcErrors.fromHandler(e));
                 return;
             }
             for (int i = 0; i < chatter; i++) {
@@ -363,7 +372,7 @@ class JobRunnerTest {
         public void endJobs(EndJobsRequest request, StreamObserver<EndJobsReply> reply) {
             reply.onNext(
                     EndJobsReply.newBuilder()
-                            .addAllSent(storage.end(Wire.uuids(request.getJobs(), 1)))
+                            .addAllSent(storage.end(WireCodec.uuids(request.getJobs(), 1)))
                             .build());
             reply.onCompleted();
         }
@@ -372,7 +381,7 @@ class JobRunnerTest {
     private static Outcome.Builder completed(ChunkId header) {
         return Outcome.newBuilder()
                 .setState(Outcome.State.COMPLETED)
-                .setPieceHeader(Wire.bytes(header))
+                .setPieceHeader(WireCodec.bytes(header))
                 .setRoot(ByteString.copyFrom(new byte[32]));
     }
 
@@ -383,8 +392,8 @@ class JobRunnerTest {
 
     private ChunkId store(TlsMaterial as, JobOrder order, boolean part) throws Exception {
         ClientKeys keys = TestCluster.keys(TestCluster.CRIT);
-        Sealer.Sealed root;
-        try (Sealer sealer = new Sealer(keys)) {
+        ChunkSealer.Sealed root;
+        try (ChunkSealer sealer = new ChunkSealer(keys)) {
             root = sealer.node("root".getBytes(StandardCharsets.UTF_8), List.of());
         }
         byte[] node = root.frame();
@@ -392,8 +401,8 @@ class JobRunnerTest {
         PieceHeader header =
                 PieceHeader.seal(
                         new CatalogRecord(
-                                Wire.uuid(order.getBackup().getPiece(), "piece"),
-                                Wire.uuid(fields.getClient(), "client"),
+                                WireCodec.uuid(order.getBackup().getPiece(), "piece"),
+                                WireCodec.uuid(fields.getClient(), "client"),
                                 fields.getClientName(),
                                 fields.getDataPiece(),
                                 fields.getType(),
@@ -404,7 +413,7 @@ class JobRunnerTest {
                                 0,
                                 fields.getOriginCatalog(),
                                 fields.getOptionalMap()),
-                        Wire.uuid(order.getJob(), "job"),
+                        WireCodec.uuid(order.getJob(), "job"),
                         part,
                         Chunking.DEFAULT,
                         root.reference(),
@@ -417,7 +426,7 @@ class JobRunnerTest {
                     new StorageClient(channel, order::getContext, StorageClient.Options.DEFAULT);
             StorageSession session =
                     client.openSession(
-                            Wire.uuid(order.getJob(), "job"),
+                            WireCodec.uuid(order.getJob(), "job"),
                             order.getOutput(),
                             Purpose.BACKUP,
                             order.getTicket());
@@ -482,7 +491,7 @@ class JobRunnerTest {
                                             Instant.ofEpochMilli(cluster.now() / 1000),
                                             Instant.now()));
                             cluster.apply(
-                                    new Command.JobEnded(
+                                    new StateCommand.JobEnded(
                                             cluster.backup(TestCluster.CRIT, 2).id(),
                                             JobState.FAILED,
                                             Optional.empty(),
@@ -549,7 +558,8 @@ class JobRunnerTest {
                                                 .setState(Outcome.State.FAILED)
                                                 .setMessage(story)));
         assertThat(job.state()).isEqualTo(JobState.FAILED);
-        assertThat(job.message()).hasSizeBetween(AgentWords.MAX_CHARS, AgentWords.MAX_CHARS + 100);
+        assertThat(job.message())
+                .hasSizeBetween(AgentReportLimits.MAX_CHARS, AgentReportLimits.MAX_CHARS + 100);
     }
 
     @Test
@@ -583,7 +593,7 @@ class JobRunnerTest {
                                             JobState.CHECKPOINTED,
                                             "");
                             cluster.apply(
-                                    Checkpoints.successor(
+                                    JobDrainPlanner.successor(
                                             cluster.lookup(),
                                             first,
                                             cluster.lookup().client("crit")));
@@ -593,8 +603,8 @@ class JobRunnerTest {
         eventually("the successor ends", () -> log.state().openJobs().isEmpty());
         JobRecord successor = log.state().job(job(log).continuedBy().orElseThrow()).orElseThrow();
         assertThat(successor.state()).isEqualTo(JobState.FAILED);
-        assertThat(Checkpoints.due(log.state())).isEmpty();
-        assertAlarm("client crit", Alarms.FALSE_REPORT);
+        assertThat(JobDrainPlanner.due(log.state())).isEmpty();
+        assertAlarm("client crit", SecurityAlarms.FALSE_REPORT);
     }
 
     @Test
@@ -614,7 +624,7 @@ class JobRunnerTest {
         cancelled.countDown();
 
         assertThat(ended(log).state()).isEqualTo(JobState.CANCELLED);
-        assertThat(Checkpoints.due(log.state())).isEmpty();
+        assertThat(JobDrainPlanner.due(log.state())).isEmpty();
     }
 
     @Test
@@ -659,7 +669,7 @@ class JobRunnerTest {
         JobRecord job = ended(backup(crit(), order -> completed(TestCluster.chunkId(7))));
         assertThat(job.state()).isEqualTo(JobState.FAILED);
         assertThat(job.message()).contains("the storage does not have it");
-        assertAlarm("client crit", Alarms.FALSE_REPORT);
+        assertAlarm("client crit", SecurityAlarms.FALSE_REPORT);
         assertThat(catalog.status().pieces()).isZero();
     }
 
@@ -669,7 +679,7 @@ class JobRunnerTest {
         JobRecord job = ended(backup(crit(), order -> completed(store(crit(), order, true))));
         assertThat(job.state()).isEqualTo(JobState.FAILED);
         assertThat(job.message()).contains("stored a part of it");
-        assertAlarm("client crit", Alarms.FALSE_REPORT);
+        assertAlarm("client crit", SecurityAlarms.FALSE_REPORT);
         assertThat(catalog.status().pieces()).isZero();
     }
 
@@ -679,15 +689,15 @@ class JobRunnerTest {
         JobRecord job = ended(backup(crit(), order -> completed(other.id())));
         assertThat(job.state()).isEqualTo(JobState.FAILED);
         assertThat(job.message()).contains("of client victim");
-        assertAlarm("client crit", Alarms.FALSE_REPORT);
+        assertAlarm("client crit", SecurityAlarms.FALSE_REPORT);
     }
 
     /** A piece of client victim, in the store. */
     private PieceHeader other() throws Exception {
         UUID nobody = new UUID(7, 7);
         ClientKeys keys = TestCluster.keys(TestCluster.NONCRIT);
-        Sealer.Sealed root;
-        try (Sealer sealer = new Sealer(keys)) {
+        ChunkSealer.Sealed root;
+        try (ChunkSealer sealer = new ChunkSealer(keys)) {
             root = sealer.node(new byte[1], List.of());
         }
         byte[] node = root.frame();
@@ -735,7 +745,7 @@ class JobRunnerTest {
         assertThat(alarms.alarms())
                 .singleElement()
                 .satisfies(alarm -> {
-                    assertThat(alarm.kind()).isEqualTo(Alarms.WRONG_IDENTITY);
+                    assertThat(alarm.kind()).isEqualTo(SecurityAlarms.WRONG_IDENTITY);
                     assertThat(alarm.subject()).startsWith("address 127.10.11.22:");
                     assertThat(alarm.message()).contains(evil);
                 });
@@ -749,7 +759,7 @@ class JobRunnerTest {
                         crit(),
                         order -> {
                             ordered.incrementAndGet();
-                            throw Errors.status(
+                            throw RpcErrors.status(
                                     ErrorDetail.Code.STALE_EPOCH,
                                     "stale",
                                     "",
@@ -760,7 +770,7 @@ class JobRunnerTest {
         assertThat(job(log).state()).isEqualTo(JobState.OPEN);
         overtakenAfter = Duration.ZERO;
         assertThat(ended(log).state()).isEqualTo(JobState.FAILED);
-        assertAlarm("client crit", Alarms.FOREIGN_EPOCH);
+        assertAlarm("client crit", SecurityAlarms.FOREIGN_EPOCH);
     }
 
     @Test
@@ -768,7 +778,7 @@ class JobRunnerTest {
         CountDownLatch pushes = new CountDownLatch(1);
         CountDownLatch cancelled = new CountDownLatch(1);
         notStopping =
-                Errors.status(ErrorDetail.Code.STALE_EPOCH, "stale", "", new Epoch(2, Site.DR));
+                RpcErrors.status(ErrorDetail.Code.STALE_EPOCH, "stale", "", new Epoch(2, Site.DR));
         preparation =
                 (_, _) -> {
                     pushes.countDown();
@@ -786,7 +796,7 @@ class JobRunnerTest {
 
         assertThat(ended(log).state()).isEqualTo(JobState.FAILED);
         assertThat(higher).isEmpty();
-        assertAlarm("client crit", Alarms.FOREIGN_EPOCH);
+        assertAlarm("client crit", SecurityAlarms.FOREIGN_EPOCH);
     }
 
     /** Else some months of hourly reports leave no node the memory for a snapshot. */
@@ -802,7 +812,7 @@ class JobRunnerTest {
                                         cluster.end(
                                                 cluster.backup(TestCluster.CRIT, i),
                                                 JobState.FAILED,
-                                                "x".repeat(RecordShare.MOST_CHARS / 5 + 1));
+                                                "x".repeat(AgentReportQuota.MOST_CHARS / 5 + 1));
                             }
                             var _ = cluster.backup(TestCluster.CRIT, 1, "incremental");
                         },
@@ -820,8 +830,8 @@ class JobRunnerTest {
                 .containsEntry("lacks", "/data");
         assertThat(temp.resolve("logs/" + job.id() + ".log"))
                 .content()
-                .contains(RecordShare.CUT, story);
-        assertThat(RecordShare.isUsedUp(log.state(), TestCluster.NONCRIT)).isFalse();
+                .contains(AgentReportQuota.CUT, story);
+        assertThat(AgentReportQuota.isUsedUp(log.state(), TestCluster.NONCRIT)).isFalse();
     }
 
     /** It has completed, at a site that was cut off, more than this one will ever take. */
@@ -839,7 +849,7 @@ class JobRunnerTest {
                         0,
                         "test",
                         ShipReport.NONE,
-                        MachineReport.NONE,
+                        HostHealthReport.NONE,
                         0);
         NodeSiteHandler site =
                 new NodeSiteHandler(raft, guard, null, () -> status, null, log, peers);
@@ -923,7 +933,7 @@ class JobRunnerTest {
                         _ ->
                                 Outcome.newBuilder()
                                         .setState(Outcome.State.COMPLETED)
-                                        .setPieceHeader(Wire.bytes(TestCluster.chunkId(1))));
+                                        .setPieceHeader(WireCodec.bytes(TestCluster.chunkId(1))));
         assertThat(ended(log).state()).isEqualTo(JobState.FAILED);
         assertThat(job(log).message()).contains("Storage " + NODE + ":1 did not answer");
         assertThat(journal.view(job(log).id()).lines())

@@ -5,8 +5,8 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.grpc.Context;
 import io.grpc.stub.StreamObserver;
-import io.holdfast.agent.packages.Attested;
-import io.holdfast.agent.packages.Rollout;
+import io.holdfast.agent.packages.AttestedStatement;
+import io.holdfast.agent.packages.MethodRollout;
 import io.holdfast.agent.proto.v1.LogLine;
 import io.holdfast.agent.proto.v1.MediaAgentGrpc;
 import io.holdfast.agent.proto.v1.PushReply;
@@ -17,14 +17,14 @@ import io.holdfast.node.api.MethodApi;
 import io.holdfast.node.config.NodeConfig;
 import io.holdfast.node.jobs.JobPlanner;
 import io.holdfast.node.rest.TestPki;
-import io.holdfast.node.state.Peers;
-import io.holdfast.node.state.Tempo;
+import io.holdfast.node.state.IdleBackoff;
+import io.holdfast.node.state.PeerClients;
 import io.holdfast.node.state.TestCluster;
 import io.holdfast.replication.state.JobRecord;
 import io.holdfast.standard.Job;
 import io.holdfast.standard.Release;
 import io.holdfast.standard.Uuid7;
-import io.holdfast.transport.join.Token;
+import io.holdfast.transport.join.JoinToken;
 import io.holdfast.transport.tls.GrpcServerHost;
 import io.holdfast.transport.tls.PeerIdentity;
 import java.net.InetSocketAddress;
@@ -51,7 +51,7 @@ import org.junit.jupiter.api.io.TempDir;
 
 /** A node and one agent, whose platform at first has no package of the method. */
 @Timeout(120)
-class MethodServiceTest implements MethodService.Fellows {
+class MethodServiceTest implements MethodService.Peers {
     private static final TestPki PKI = new TestPki(TestCluster.CLUSTER);
     private static final String NODE =
             """
@@ -74,7 +74,7 @@ class MethodServiceTest implements MethodService.Fellows {
     private volatile Consumer<StreamObserver<PushReply>> atPush = this::install;
     private boolean looksAfterAgents = true;
     private GrpcServerHost agent;
-    private Peers peers;
+    private PeerClients peers;
     private MethodService service;
 
     @Override
@@ -111,20 +111,24 @@ class MethodServiceTest implements MethodService.Fellows {
                                 })
                         .start();
         Release one = new Release(1, 0, 0);
-        Rollout tar =
-                Rollout.none("tar")
+        MethodRollout tar =
+                MethodRollout.none("tar")
                         .with(
-                                new Rollout.Item(
-                                        one, "acme", List.of("linux-x64"), Token.digest("x"), 1))
+                                new MethodRollout.Item(
+                                        one,
+                                        "acme",
+                                        List.of("linux-x64"),
+                                        JoinToken.digest("x"),
+                                        1))
                         .staged(one, 100, List.of())
                         .at(Instant.EPOCH);
         cluster.put(
                         TestCluster.client("crit", "127.10.11.22:" + agent.port(), "")
                                 .toResource(TestCluster.CRIT))
-                .put(Attested.sign(tar, PKI.of("operator", "ada")).toResource());
+                .put(AttestedStatement.sign(tar, PKI.of("operator", "ada")).toResource());
         InstantSource clock = InstantSource.system();
         peers =
-                new Peers(
+                new PeerClients(
                         PKI.of(PeerIdentity.NODE, "l1"),
                         () -> TestCluster.FIRST,
                         TestCluster::mbr,
@@ -141,7 +145,7 @@ class MethodServiceTest implements MethodService.Fellows {
                         config, TestCluster.mbr(), cluster::state, peers, this, () -> now);
         service.uploadPackage(
                 new MethodApi.Part(
-                        Token.digest("x"),
+                        JoinToken.digest("x"),
                         1,
                         0,
                         Base64.getEncoder().encodeToString(new byte[] {'x'})));
@@ -197,7 +201,7 @@ class MethodServiceTest implements MethodService.Fellows {
         assertThat(parts).hasValue(1);
 
         now = now.plus(Duration.ofMinutes(1));
-        service.start(new Tempo(System::nanoTime));
+        service.start(new IdleBackoff(System::nanoTime));
         installs.acquire();
         assertThat(has.getVersion()).isEqualTo("1.0");
     }
@@ -214,7 +218,7 @@ class MethodServiceTest implements MethodService.Fellows {
                             service.prepare(job, log::add);
                             return null;
                         }))
-                .hasMessageContaining(Pusher.STOPPED);
+                .hasMessageContaining(MethodPusher.STOPPED);
         assertThat(service.failures()).isEmpty();
     }
 
@@ -225,7 +229,9 @@ class MethodServiceTest implements MethodService.Fellows {
         atPush =
                 reply -> {
                     cluster.put(
-                            Attested.sign(Rollout.none("tar").at(now), PKI.of("operator", "ada"))
+                            AttestedStatement.sign(
+                                            MethodRollout.none("tar").at(now),
+                                            PKI.of("operator", "ada"))
                                     .toResource());
                     reply.onNext(PushReply.getDefaultInstance());
                     reply.onCompleted();

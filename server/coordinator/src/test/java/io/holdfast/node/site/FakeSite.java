@@ -1,25 +1,25 @@
 package io.holdfast.node.site;
 
-import io.holdfast.modeswitch.ChangeKind;
+import io.holdfast.modeswitch.EpochChangeKind;
 import io.holdfast.modeswitch.ReplicationState;
 import io.holdfast.modeswitch.SiteConfig;
 import io.holdfast.modeswitch.SiteEvent;
 import io.holdfast.modeswitch.SiteRole;
 import io.holdfast.node.api.ApiException;
-import io.holdfast.node.config.RoleFile;
-import io.holdfast.node.state.ClusterRecord;
+import io.holdfast.node.config.SiteRoleFile;
+import io.holdfast.node.state.ClusterStateStore;
 import io.holdfast.node.state.TestCluster;
-import io.holdfast.replication.raft.LineageSpec;
-import io.holdfast.replication.raft.Written;
+import io.holdfast.replication.raft.CommittedWrite;
+import io.holdfast.replication.raft.RaftGroupSpec;
 import io.holdfast.replication.ship.ShipReport;
-import io.holdfast.replication.site.MachineReport;
+import io.holdfast.replication.site.HostHealthReport;
+import io.holdfast.replication.site.NodeDescription;
 import io.holdfast.replication.site.SiteAckSender;
-import io.holdfast.replication.site.SiteDescription;
 import io.holdfast.replication.state.ClusterState;
-import io.holdfast.replication.state.Command;
-import io.holdfast.replication.state.Entry;
+import io.holdfast.replication.state.CommandEntry;
+import io.holdfast.replication.state.CommandReply;
 import io.holdfast.replication.state.JobRecord;
-import io.holdfast.replication.state.Reply;
+import io.holdfast.replication.state.StateCommand;
 import io.holdfast.standard.Epoch;
 import io.holdfast.standard.Mbr;
 import io.holdfast.standard.NodeAddress;
@@ -47,19 +47,19 @@ import java.util.function.Consumer;
  * was asked of it stands in {@link #did}, in order.
  */
 public final class FakeSite
-        implements ClusterRecord,
-                SitePorts.Sightings,
-                SitePorts.Steps,
-                SitePorts.Services,
+        implements ClusterStateStore,
+                SiteDependencies.PeerReports,
+                SiteDependencies.Steps,
+                SiteDependencies.Services,
                 AutoCloseable {
     final List<String> did = new CopyOnWriteArrayList<>();
-    final List<Command> submitted = new CopyOnWriteArrayList<>();
+    final List<StateCommand> submitted = new CopyOnWriteArrayList<>();
 
     /** How often the lead cannot be given away, for nobody there answers. */
     final AtomicInteger silent = new AtomicInteger();
 
     /** How often a command is not taken, for nobody leads. */
-    final Map<Class<? extends Command>, Integer> unavailable = new ConcurrentHashMap<>();
+    final Map<Class<? extends StateCommand>, Integer> unavailable = new ConcurrentHashMap<>();
 
     final SiteController controller;
     final SiteOperations operations;
@@ -67,7 +67,7 @@ public final class FakeSite
     final Path roleFile;
     private final SiteConfig config;
     private final SiteAckSender sender;
-    private final Map<String, PeerWatch.Seen> seen = new ConcurrentHashMap<>();
+    private final Map<String, PeerMonitor.PeerStatus> seen = new ConcurrentHashMap<>();
     volatile Mbr mbr;
     volatile ClusterState state = TestCluster.create().state();
     volatile UUID lineage = TestCluster.LOCAL_LINEAGE;
@@ -130,7 +130,7 @@ public final class FakeSite
     }
 
     FakeSite start(SiteRole durable, Epoch epoch) {
-        controller.start(new RoleFile(durable.name(), epoch, lineage));
+        controller.start(new SiteRoleFile(durable.name(), epoch, lineage));
         return this;
     }
 
@@ -139,8 +139,8 @@ public final class FakeSite
     /** A node answers from now on, as this. */
     void answers(String node, SiteRole role, Epoch epoch, Epoch promise, boolean leader) {
         NodeAddress address = mbr.node(node).orElseThrow();
-        SiteDescription description =
-                new SiteDescription(
+        NodeDescription description =
+                new NodeDescription(
                         node,
                         UUID.randomUUID(),
                         mbr.siteOf(node).orElseThrow(),
@@ -148,7 +148,7 @@ public final class FakeSite
                         Optional.of(epoch),
                         Optional.of(promise),
                         true,
-                        Optional.of(LineageSpec.idOf(mbr.cluster(), epoch)),
+                        Optional.of(RaftGroupSpec.idOf(mbr.cluster(), epoch)),
                         1,
                         1,
                         1,
@@ -158,9 +158,11 @@ public final class FakeSite
                         0,
                         "test",
                         ShipReport.NONE,
-                        MachineReport.NONE,
+                        HostHealthReport.NONE,
                         1);
-        seen.put(node, new PeerWatch.Seen(address, Optional.of(description), 1, 0, true, ""));
+        seen.put(
+                node,
+                new PeerMonitor.PeerStatus(address, Optional.of(description), 1, 0, true, ""));
     }
 
     void isSilent(String node) {
@@ -215,35 +217,38 @@ public final class FakeSite
     }
 
     @Override
-    public Written submit(Command command) {
+    public CommittedWrite submit(StateCommand command) {
         return submit(command, UUID.randomUUID());
     }
 
     @Override
-    public Written submit(Command command, UUID operation) {
+    public CommittedWrite submit(StateCommand command, UUID operation) {
         int left = unavailable.merge(command.getClass(), -1, Integer::sum);
         if (left >= 0) {
             throw new ApiException(ApiException.Kind.UNAVAILABLE, "nobody leads", "wait");
         }
         submitted.add(command);
-        if (command instanceof Command.SwitchPrepare || command instanceof Command.SwitchAbort) {
+        if (command instanceof StateCommand.SwitchPrepare
+                || command instanceof StateCommand.SwitchAbort) {
             state =
                     state.apply(
-                                    new Entry(operation, state.epoch(), TestCluster.START, command),
+                                    new CommandEntry(
+                                            operation, state.epoch(), TestCluster.START, command),
                                     submitted.size())
                             .state();
         }
         did.add("submit " + command.getClass().getSimpleName());
-        return new Written(lineage, submitted.size(), 1, new Reply.Done(submitted.size()));
+        return new CommittedWrite(
+                lineage, submitted.size(), 1, new CommandReply.Done(submitted.size()));
     }
 
     @Override
-    public void submitOnceLed(Command command, UUID operation) {
+    public void submitOnceLed(StateCommand command, UUID operation) {
         submit(command, operation);
     }
 
     @Override
-    public void changeEpoch(Command.EpochChange change, Epoch parent, UUID operation) {
+    public void changeEpoch(StateCommand.EpochChange change, Epoch parent, UUID operation) {
         submitted.add(change);
         did.add("change " + parent + " to " + change.epoch() + ": " + change.reason());
     }
@@ -257,24 +262,25 @@ public final class FakeSite
     }
 
     @Override
-    public List<PeerWatch.Seen> round() {
+    public List<PeerMonitor.PeerStatus> round() {
         return all();
     }
 
     @Override
-    public List<PeerWatch.Seen> all() {
-        List<PeerWatch.Seen> all = new ArrayList<>();
+    public List<PeerMonitor.PeerStatus> all() {
+        List<PeerMonitor.PeerStatus> all = new ArrayList<>();
         for (NodeAddress node : mbr.others(config.self())) {
             all.add(
                     seen.getOrDefault(
                             node.id(),
-                            new PeerWatch.Seen(node, Optional.empty(), 0, 0, false, "silent")));
+                            new PeerMonitor.PeerStatus(
+                                    node, Optional.empty(), 0, 0, false, "silent")));
         }
         return all;
     }
 
     @Override
-    public List<PeerWatch.Seen> of(Site which) {
+    public List<PeerMonitor.PeerStatus> of(Site which) {
         return all().stream()
                 .filter(s -> mbr.siteOf(s.node().id()).equals(Optional.of(which)))
                 .toList();
@@ -340,7 +346,7 @@ public final class FakeSite
     public ClusterState seed(
             UUID opened,
             Epoch epoch,
-            ChangeKind kind,
+            EpochChangeKind kind,
             String reason,
             String operator,
             long lastContactMicros) {
@@ -349,7 +355,7 @@ public final class FakeSite
     }
 
     @Override
-    public void reconcile(Epoch epoch, List<PeerWatch.Seen> peers) {
+    public void reconcile(Epoch epoch, List<PeerMonitor.PeerStatus> peers) {
         did.add("reconcile " + epoch);
     }
 

@@ -13,13 +13,13 @@ import io.holdfast.node.api.PreflightView;
 import io.holdfast.node.api.Requests;
 import io.holdfast.node.api.StepView;
 import io.holdfast.node.api.SwitchoverView;
-import io.holdfast.node.config.RoleFile;
+import io.holdfast.node.config.SiteRoleFile;
 import io.holdfast.node.state.TestCluster;
-import io.holdfast.replication.state.Command;
-import io.holdfast.replication.state.Draining;
 import io.holdfast.replication.state.JobRecord;
 import io.holdfast.replication.state.JobState;
-import io.holdfast.replication.state.ReplState;
+import io.holdfast.replication.state.PendingSwitchover;
+import io.holdfast.replication.state.ReplicationStatus;
+import io.holdfast.replication.state.StateCommand;
 import io.holdfast.standard.Epoch;
 import io.holdfast.standard.Mbr;
 import io.holdfast.standard.NodeAddress;
@@ -92,8 +92,8 @@ class SiteControllerTest {
                         "submit SetSuspended",
                         "allow 2.dr",
                         "replication ASYNC");
-        assertThat(RoleFile.read(dr.roleFile))
-                .contains(new RoleFile("ACTIVE", TAKEN, dr.controller.lineageOf(TAKEN)));
+        assertThat(SiteRoleFile.read(dr.roleFile))
+                .contains(new SiteRoleFile("ACTIVE", TAKEN, dr.controller.lineageOf(TAKEN)));
         assertThat(dr.controller.serves()).isTrue();
     }
 
@@ -192,7 +192,7 @@ class SiteControllerTest {
         local.awaitRole(SiteRole.AWAIT_CONFIRM);
         local.state =
                 TestCluster.create()
-                        .apply(new Command.AbandonSite(Site.DR, "ada", "burnt"))
+                        .apply(new StateCommand.AbandonSite(Site.DR, "ada", "burnt"))
                         .state();
         local.awaitRole(SiteRole.ACTIVE);
         assertThat(local.did)
@@ -214,14 +214,14 @@ class SiteControllerTest {
     @Test
     void aSiteIsGivenUpUntilItIsLevelAgain() {
         TestCluster cluster = TestCluster.create();
-        assertThat(GivenUp.of(cluster.state(), Site.LOCAL)).isEmpty();
+        assertThat(SiteWaitWaiver.of(cluster.state(), Site.LOCAL)).isEmpty();
         TestCluster taken = cluster.failover(TAKEN);
-        assertThat(GivenUp.of(taken.state(), Site.DR))
+        assertThat(SiteWaitWaiver.of(taken.state(), Site.DR))
                 .hasValueSatisfying(g -> assertThat(g.who()).isEqualTo("ada"));
-        assertThat(GivenUp.of(taken.state(), Site.LOCAL)).isEmpty();
-        ReplState level = new ReplState(ReplState.Mode.SYNC, 1, 0);
-        taken.apply(new Command.ReplStateChange(level));
-        assertThat(GivenUp.of(taken.state(), Site.DR)).isEmpty();
+        assertThat(SiteWaitWaiver.of(taken.state(), Site.LOCAL)).isEmpty();
+        ReplicationStatus level = new ReplicationStatus(ReplicationStatus.Mode.SYNC, 1, 0);
+        taken.apply(new StateCommand.ReplStateChange(level));
+        assertThat(SiteWaitWaiver.of(taken.state(), Site.DR)).isEmpty();
     }
 
     /** T5f: the active site was lost before the fenced one had joined it. */
@@ -242,7 +242,7 @@ class SiteControllerTest {
     @Test
     void aPlannedMoveThatCannotBePreparedIsGivenUp() throws Exception {
         FakeSite local = inSync();
-        local.unavailable.put(Command.SwitchPrepare.class, 1);
+        local.unavailable.put(StateCommand.SwitchPrepare.class, 1);
         Requests.Switchover move =
                 new Requests.Switchover("dr", "ada", "tidy", UUID.randomUUID(), null, null);
         assertThatThrownBy(() -> local.controller.switchover(move))
@@ -256,7 +256,7 @@ class SiteControllerTest {
     @Test
     void aHandoverIsWrittenAgainUntilItStands() throws Exception {
         FakeSite local = inSync();
-        local.unavailable.put(Command.EpochChange.class, 2);
+        local.unavailable.put(StateCommand.EpochChange.class, 2);
         CompletableFuture<?> move = movePastItsBarrier(local);
         local.awaitRole(SiteRole.STANDBY);
         local.answers("d1", SiteRole.ACTIVE, TAKEN, TAKEN, true);
@@ -266,14 +266,16 @@ class SiteControllerTest {
     @Test
     void aDrainIsLeftBehindWhenItsTimeIsOver() {
         Instant began = Instant.parse("2026-11-22T10:00:00Z");
-        Draining drain =
-                new Draining(Site.DR, ChronoUnit.MICROS.between(Instant.EPOCH, began), "", "", 0);
-        assertThat(PlannedMove.isLeftBehind(drain, began.plusSeconds(200))).isFalse();
-        assertThat(PlannedMove.isLeftBehind(drain, began.plusSeconds(301))).isTrue();
-        Draining longer =
-                new Draining(Site.DR, drain.sinceMicros(), "", "", Duration.ofHours(1).toMillis());
-        assertThat(PlannedMove.isLeftBehind(longer, began.plusSeconds(301))).isFalse();
-        assertThat(PlannedMove.isLeftBehind(longer, began.plusSeconds(3601))).isTrue();
+        PendingSwitchover drain =
+                new PendingSwitchover(
+                        Site.DR, ChronoUnit.MICROS.between(Instant.EPOCH, began), "", "", 0);
+        assertThat(SwitchoverDrain.isLeftBehind(drain, began.plusSeconds(200))).isFalse();
+        assertThat(SwitchoverDrain.isLeftBehind(drain, began.plusSeconds(301))).isTrue();
+        PendingSwitchover longer =
+                new PendingSwitchover(
+                        Site.DR, drain.sinceMicros(), "", "", Duration.ofHours(1).toMillis());
+        assertThat(SwitchoverDrain.isLeftBehind(longer, began.plusSeconds(301))).isFalse();
+        assertThat(SwitchoverDrain.isLeftBehind(longer, began.plusSeconds(3601))).isTrue();
     }
 
     /** What runs when the drain's time is over is stopped, and the move goes on. */
@@ -285,7 +287,7 @@ class SiteControllerTest {
         local.state = cluster.state();
         local.checkpoint =
                 job -> {
-                    cluster.apply(new Command.SwitchPrepare(Site.DR, "tidy", "ada", 0));
+                    cluster.apply(new StateCommand.SwitchPrepare(Site.DR, "tidy", "ada", 0));
                     cluster.end(job, JobState.CHECKPOINTED, "Checkpointed");
                     local.state = cluster.state();
                 };
@@ -340,7 +342,7 @@ class SiteControllerTest {
 
         cluster.apply(cluster.revocation(TestCluster.CRIT));
         cluster.apply(cluster.revocation(TestCluster.NONCRIT));
-        assertThat(PlannedMove.waitsFor(cluster.state()))
+        assertThat(SwitchoverDrain.waitsFor(cluster.state()))
                 .contains("while a node is silent", "2 of client noncrit");
     }
 
@@ -362,7 +364,8 @@ class SiteControllerTest {
         FakeSite local = inSync();
         local.level =
                 () -> {
-                    local.submit(new Command.SwitchAbort("who had prepared it did not end it"));
+                    local.submit(
+                            new StateCommand.SwitchAbort("who had prepared it did not end it"));
                     return false;
                 };
         CompletableFuture<SwitchoverView> move = moveWithoutDrain(local);
@@ -430,7 +433,9 @@ class SiteControllerTest {
                                         "dr", "ada", "tidy", operation, null, null)));
         FakeSite.eventually(
                 "the last entry of the move",
-                () -> local.submitted.stream().anyMatch(Command.EpochChange.class::isInstance));
+                () ->
+                        local.submitted.stream()
+                                .anyMatch(StateCommand.EpochChange.class::isInstance));
         return move;
     }
 
@@ -485,12 +490,12 @@ class SiteControllerTest {
         local.awaitRole(SiteRole.STANDBY);
         assertThat(local.did).contains("reconcile 2.dr");
         assertThat(local.controller.activeLeader()).contains("d1");
-        RoleFile rests = new RoleFile("STANDBY", TAKEN, local.controller.lineageOf(TAKEN));
+        SiteRoleFile rests = new SiteRoleFile("STANDBY", TAKEN, local.controller.lineageOf(TAKEN));
         FakeSite.eventually(
                 "the durable role is STANDBY",
                 () -> {
                     try {
-                        return RoleFile.read(local.roleFile).equals(Optional.of(rests));
+                        return SiteRoleFile.read(local.roleFile).equals(Optional.of(rests));
                     } catch (IOException e) {
                         throw new java.io.UncheckedIOException(e);
                     }

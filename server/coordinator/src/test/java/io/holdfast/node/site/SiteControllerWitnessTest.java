@@ -2,14 +2,14 @@ package io.holdfast.node.site;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.holdfast.modeswitch.ChangeKind;
-import io.holdfast.modeswitch.Profile;
+import io.holdfast.modeswitch.EpochChangeKind;
+import io.holdfast.modeswitch.FailoverProfile;
 import io.holdfast.modeswitch.SiteConfig;
 import io.holdfast.modeswitch.SiteEvent;
 import io.holdfast.modeswitch.SiteRole;
-import io.holdfast.node.config.RoleFile;
+import io.holdfast.node.config.SiteRoleFile;
 import io.holdfast.node.state.TestCluster;
-import io.holdfast.replication.state.Command;
+import io.holdfast.replication.state.StateCommand;
 import io.holdfast.standard.Epoch;
 import io.holdfast.standard.Mbr;
 import io.holdfast.standard.NodeAddress;
@@ -64,9 +64,15 @@ class SiteControllerWitnessTest {
     }
 
     private FakeSite start(Site where, SiteRole durable) throws Exception {
-        Profile p3 =
-                new Profile(
-                        Profile.Kind.P3, "w1", 400, LEASE, 100, true, Profile.Requires.METADATA);
+        FailoverProfile p3 =
+                new FailoverProfile(
+                        FailoverProfile.Kind.P3,
+                        "w1",
+                        400,
+                        LEASE,
+                        100,
+                        true,
+                        FailoverProfile.Requires.METADATA);
         boolean local = where == Site.LOCAL;
         SiteConfig config =
                 where == Site.WITNESS
@@ -126,17 +132,17 @@ class SiteControllerWitnessTest {
         dr.controller.post(new SiteEvent.RaftLeading(5));
         FakeSite.eventually(
                 "a change of epoch",
-                () -> dr.submitted.stream().anyMatch(Command.EpochChange.class::isInstance));
+                () -> dr.submitted.stream().anyMatch(StateCommand.EpochChange.class::isInstance));
         assertThat(dr.did).contains("ask w1 about [l1]");
-        Command.EpochChange change =
-                (Command.EpochChange)
+        StateCommand.EpochChange change =
+                (StateCommand.EpochChange)
                         dr.submitted.stream()
-                                .filter(Command.EpochChange.class::isInstance)
+                                .filter(StateCommand.EpochChange.class::isInstance)
                                 .findFirst()
                                 .orElseThrow();
         assertThat(change.epoch()).isEqualTo(TAKEN);
         assertThat(change.lineage()).isEqualTo(dr.controller.lineageOf(FIRST));
-        assertThat(change.kind()).isEqualTo(ChangeKind.AUTOMATIC);
+        assertThat(change.kind()).isEqualTo(EpochChangeKind.AUTOMATIC);
         assertThat(change.coordinator()).isEqualTo("d1");
         assertThat(dr.guard.max()).as("no promise before it is applied").isEqualTo(FIRST);
 
@@ -146,8 +152,8 @@ class SiteControllerWitnessTest {
         FakeSite.eventually("services", () -> dr.did.contains("replication ASYNC"));
         assertThat(dr.did).containsSubsequence("promise 2.dr", "allow 2.dr", "replication ASYNC");
         assertThat(dr.did).noneMatch(d -> d.startsWith("open") || d.startsWith("close"));
-        assertThat(RoleFile.read(dr.roleFile))
-                .contains(new RoleFile("ACTIVE", TAKEN, dr.controller.lineageOf(FIRST)));
+        assertThat(SiteRoleFile.read(dr.roleFile))
+                .contains(new SiteRoleFile("ACTIVE", TAKEN, dr.controller.lineageOf(FIRST)));
         FakeSite.eventually(
                 "the lead is kept, at the third attempt",
                 () -> dr.did.stream().filter("prefer dr"::equals).count() == 3);
@@ -160,7 +166,7 @@ class SiteControllerWitnessTest {
         FakeSite.eventually(
                 "it was asked more than once",
                 () -> dr.did.stream().filter(d -> d.startsWith("ask w1")).count() > 2);
-        assertThat(dr.submitted).noneMatch(Command.EpochChange.class::isInstance);
+        assertThat(dr.submitted).noneMatch(StateCommand.EpochChange.class::isInstance);
         assertThat(dr.controller.state().role()).isEqualTo(SiteRole.STANDBY);
     }
 
@@ -190,7 +196,8 @@ class SiteControllerWitnessTest {
     void theLineageOfADurableRoleIsFoundAgain() throws Exception {
         FakeSite local = new FakeSite(temp, FakeSite.small(Site.LOCAL), TAKEN);
         site = local;
-        local.controller.start(new RoleFile("STANDBY", TAKEN, local.controller.lineageOf(FIRST)));
+        local.controller.start(
+                new SiteRoleFile("STANDBY", TAKEN, local.controller.lineageOf(FIRST)));
         local.awaitRole(SiteRole.STANDBY);
         assertThat(local.controller.state().lineage()).isEqualTo(FIRST);
         assertThat(local.lineage()).isEqualTo(local.controller.lineageOf(FIRST));

@@ -7,31 +7,31 @@ import io.holdfast.catalog.CatalogDatabaseConfig;
 import io.holdfast.catalog.CatalogException;
 import io.holdfast.catalog.CatalogRow;
 import io.holdfast.catalog.CatalogService;
-import io.holdfast.catalog.PieceGate;
+import io.holdfast.catalog.PiecePresenceCheck;
+import io.holdfast.chunk.ChunkSealer;
 import io.holdfast.chunk.ClientKeys;
-import io.holdfast.chunk.Mender;
+import io.holdfast.chunk.FrameRepairer;
 import io.holdfast.chunk.PieceHeader;
-import io.holdfast.chunk.Sealer;
 import io.holdfast.chunk.folder.FolderChunkStore;
 import io.holdfast.chunk.gc.GcState;
-import io.holdfast.chunk.gc.Verifier;
-import io.holdfast.common.Alarms;
+import io.holdfast.chunk.gc.StoreVerifier;
+import io.holdfast.common.SecurityAlarms;
 import io.holdfast.node.jobs.JobPlanner;
 import io.holdfast.node.rest.TestPki;
-import io.holdfast.node.retention.Lifetimes;
+import io.holdfast.node.retention.RetentionService;
 import io.holdfast.node.site.FakeSite;
 import io.holdfast.node.stores.PoolMember;
 import io.holdfast.replication.pool.PoolService;
-import io.holdfast.replication.raft.LineageSpec;
+import io.holdfast.replication.raft.RaftGroupSpec;
 import io.holdfast.replication.raft.RaftHost;
 import io.holdfast.replication.raft.RaftSettings;
 import io.holdfast.replication.raft.RefusedException;
 import io.holdfast.replication.raft.StorageIncarnation;
-import io.holdfast.replication.state.Command;
 import io.holdfast.replication.state.JobRecord;
 import io.holdfast.replication.state.JobState;
 import io.holdfast.replication.state.JobTotals;
-import io.holdfast.replication.state.Seed;
+import io.holdfast.replication.state.SeedSnapshot;
+import io.holdfast.replication.state.StateCommand;
 import io.holdfast.standard.CatalogRecord;
 import io.holdfast.standard.CatalogResource;
 import io.holdfast.standard.Chunking;
@@ -40,10 +40,10 @@ import io.holdfast.standard.Endpoint;
 import io.holdfast.standard.Epoch;
 import io.holdfast.standard.ReplicationResource;
 import io.holdfast.standard.Site;
-import io.holdfast.storage.service.CollectorService;
+import io.holdfast.storage.service.GcService;
 import io.holdfast.storage.service.StorageLimits;
 import io.holdfast.storage.service.StorageService;
-import io.holdfast.transport.auth.ContextCheck;
+import io.holdfast.transport.auth.RequestContextCheck;
 import io.holdfast.transport.epoch.EpochGuard;
 import io.holdfast.transport.tls.GrpcServerHost;
 import io.holdfast.transport.tls.PeerIdentity;
@@ -66,7 +66,7 @@ import java.util.UUID;
 public final class RealSites implements AutoCloseable {
     private static final TestPki PKI = new TestPki(TestCluster.CLUSTER);
     private static final ClientKeys KEYS = TestCluster.keys(TestCluster.CRIT);
-    private static final Alarms UNHEARD = (_, _, _) -> {};
+    private static final SecurityAlarms UNHEARD = (_, _, _) -> {};
 
     /** What the record begins with. */
     public final TestCluster cluster = TestCluster.create();
@@ -135,7 +135,7 @@ public final class RealSites implements AutoCloseable {
                                         TestCluster.LOCATION)
                                 .toResource(new UUID(0x64, 2)))
                 .put(new CatalogResource("main", main, false).toResource(new UUID(0xca, 1)))
-                .apply(new Command.DeedsNoted("l1", List.of(), false));
+                .apply(new StateCommand.DeedsNoted("l1", List.of(), false));
     }
 
     private <T extends AutoCloseable> T own(T part) {
@@ -156,22 +156,22 @@ public final class RealSites implements AutoCloseable {
         TlsMaterial tls = PKI.of(PeerIdentity.STORAGE, node);
         StorageService storage =
                 own(new StorageService(store, guard, tls, Set::of, StorageLimits.DEFAULT, UNHEARD));
-        CollectorService collector =
+        GcService collector =
                 own(
-                        new CollectorService(
+                        new GcService(
                                 store,
                                 own(
-                                        new Verifier(
+                                        new StoreVerifier(
                                                 store,
-                                                new Mender(
+                                                new FrameRepairer(
                                                         store,
                                                         (_, _) -> {},
-                                                        _ -> Mender.Budget.unlimited(store)),
+                                                        _ -> FrameRepairer.Budget.unlimited(store)),
                                                 Set::of)),
                                 storage,
                                 guard,
                                 TestCluster.CLUSTER,
-                                _ -> new CollectorService.Local(true, "ACTIVE", Set.of()),
+                                _ -> new GcService.Local(true, "ACTIVE", Set.of()),
                                 InstantSource.system(),
                                 UNHEARD));
         PoolMember member =
@@ -184,7 +184,7 @@ public final class RealSites implements AutoCloseable {
                                 tls,
                                 guard::max,
                                 (_, _) -> {},
-                                _ -> new Catalogs<>(List.of(), Map.of(), 0),
+                                _ -> new CatalogResponses<>(List.of(), Map.of(), 0),
                                 () -> false,
                                 home,
                                 UNHEARD,
@@ -194,22 +194,22 @@ public final class RealSites implements AutoCloseable {
                         GrpcServerHost.builder(tls)
                                 .listen(new InetSocketAddress(host, 0))
                                 .service(storage, StorageService.ROLES)
-                                .service(collector, CollectorService.ROLES)
+                                .service(collector, GcService.ROLES)
                                 .service(
                                         new PoolService(
                                                 store,
                                                 member.leveller(),
                                                 Map::of,
-                                                new ContextCheck(
+                                                new RequestContextCheck(
                                                         TestCluster.CLUSTER, guard, UNHEARD)),
                                         PoolService.ROLES)
                                 .start());
         CatalogDatabase catalog =
                 own(CatalogDatabase.open(CatalogDatabaseConfig.embedded(home.resolve("catalog"))));
-        PieceGate gate =
+        PiecePresenceCheck gate =
                 header ->
                         store.holds(header)
-                                || Lifetimes.isListedWithout(
+                                || RetentionService.isListedWithout(
                                         log.state(),
                                         header,
                                         site,
@@ -239,8 +239,8 @@ public final class RealSites implements AutoCloseable {
     }
 
     private static Piece piece(UUID job, CatalogRecord row) {
-        try (Sealer sealer = new Sealer(KEYS)) {
-            Sealer.Sealed node =
+        try (ChunkSealer sealer = new ChunkSealer(KEYS)) {
+            ChunkSealer.Sealed node =
                     sealer.node(
                             UUID.randomUUID()
                                     .toString()
@@ -257,7 +257,7 @@ public final class RealSites implements AutoCloseable {
         JobRecord job = cluster.backup(TestCluster.CRIT, number);
         Piece piece = piece(job);
         cluster.apply(
-                new Command.JobEnded(
+                new StateCommand.JobEnded(
                         job.id(),
                         JobState.COMPLETE,
                         Optional.of(piece.row().record()),
@@ -287,26 +287,26 @@ public final class RealSites implements AutoCloseable {
                                 RaftSettings.LOOPBACK,
                                 InstantSource.system(),
                                 _ -> {}));
-        Command.EpochChange change = cluster.state().epochs().getLast().change();
-        raft.createLineage(new LineageSpec(change.lineage(), List.of(raft.self(true, 1))));
+        StateCommand.EpochChange change = cluster.state().epochs().getLast().change();
+        raft.createLineage(new RaftGroupSpec(change.lineage(), List.of(raft.self(true, 1))));
         log = new ClusterLog(raft, change.lineage(), change::epoch, _ -> {}, UNHEARD);
         FakeSite.eventually("a leader", log::leads);
         FakeSite.eventually("the record", () -> isSeeded(raft, change));
         return log;
     }
 
-    private boolean isSeeded(RaftHost raft, Command.EpochChange change) {
+    private boolean isSeeded(RaftHost raft, StateCommand.EpochChange change) {
         try {
-            raft.seed(change.lineage(), Seed.of(cluster.state(), change));
+            raft.seed(change.lineage(), SeedSnapshot.of(cluster.state(), change));
         } catch (IOException | RefusedException electingOrPlanted) {
             return log.state().isSeeded();
         }
         return log.state().isSeeded();
     }
 
-    public Peers peers() {
+    public PeerClients peers() {
         return own(
-                new Peers(
+                new PeerClients(
                         PKI.of(PeerIdentity.NODE, "l1"),
                         () -> log.state().epoch(),
                         TestCluster::mbr,

@@ -6,20 +6,20 @@ import com.google.protobuf.ByteString;
 import io.holdfast.chunk.ChunkId;
 import io.holdfast.chunk.ClientKeys;
 import io.holdfast.chunk.RecoveryKey;
-import io.holdfast.modeswitch.ChangeKind;
+import io.holdfast.modeswitch.EpochChangeKind;
 import io.holdfast.node.jobs.JobPlanner;
-import io.holdfast.replication.state.Applied;
+import io.holdfast.replication.state.ApplyResult;
 import io.holdfast.replication.state.ClusterState;
-import io.holdfast.replication.state.Command;
-import io.holdfast.replication.state.Divergence;
-import io.holdfast.replication.state.Entry;
+import io.holdfast.replication.state.CommandEntry;
+import io.holdfast.replication.state.CommandReply;
+import io.holdfast.replication.state.DivergenceDetector;
+import io.holdfast.replication.state.DivergenceReport;
 import io.holdfast.replication.state.JobRecord;
 import io.holdfast.replication.state.JobState;
 import io.holdfast.replication.state.JobTotals;
-import io.holdfast.replication.state.References;
-import io.holdfast.replication.state.Reply;
-import io.holdfast.replication.state.ReturnReport;
-import io.holdfast.replication.state.Tail;
+import io.holdfast.replication.state.LogTail;
+import io.holdfast.replication.state.ReferentialIntegrity;
+import io.holdfast.replication.state.StateCommand;
 import io.holdfast.standard.CatalogRecord;
 import io.holdfast.standard.CatalogResource;
 import io.holdfast.standard.Chunking;
@@ -78,7 +78,7 @@ public final class TestCluster {
     private ClusterState state;
     private long now = START;
     private long index;
-    private final List<Tail.LogEntry> entries = new ArrayList<>();
+    private final List<LogTail.LogEntry> entries = new ArrayList<>();
 
     private TestCluster(ClusterState state) {
         this.state = state;
@@ -87,9 +87,9 @@ public final class TestCluster {
     /** A cluster in epoch 1.local, with two clients of which only the critical one has a DR address. */
     public static TestCluster create() {
         TestCluster cluster = new TestCluster(ClusterState.empty());
-        cluster.apply(FIRST, Command.EpochChange.first(FIRST, LOCAL_LINEAGE, "init"));
-        cluster.apply(new Command.PutMbr(mbr()));
-        References.inOrder(resources()).forEach(cluster::put);
+        cluster.apply(FIRST, StateCommand.EpochChange.first(FIRST, LOCAL_LINEAGE, "init"));
+        cluster.apply(new StateCommand.PutMbr(mbr()));
+        ReferentialIntegrity.inOrder(resources()).forEach(cluster::put);
         return cluster;
     }
 
@@ -189,8 +189,8 @@ public final class TestCluster {
         return state;
     }
 
-    public RecordView lookup() {
-        return RecordView.in(state);
+    public StateQueries lookup() {
+        return StateQueries.in(state);
     }
 
     /** Time of the newest entry. */
@@ -205,7 +205,7 @@ public final class TestCluster {
     }
 
     public TestCluster put(Resource resource) {
-        return apply(new Command.PutResource(resource, Command.ANY_VERSION));
+        return apply(new StateCommand.PutResource(resource, StateCommand.ANY_VERSION));
     }
 
     /** Changes info fields of a resource. */
@@ -226,26 +226,26 @@ public final class TestCluster {
     }
 
     public TestCluster delete(UUID resource) {
-        return apply(new Command.DeleteResource(resource, Command.ANY_VERSION));
+        return apply(new StateCommand.DeleteResource(resource, StateCommand.ANY_VERSION));
     }
 
-    public TestCluster apply(Command command) {
+    public TestCluster apply(StateCommand command) {
         return apply(state.epoch(), command);
     }
 
-    private TestCluster apply(Epoch epoch, Command command) {
+    private TestCluster apply(Epoch epoch, StateCommand command) {
         now += SECOND;
-        Entry entry = new Entry(new UUID(0x09, now), epoch, now, command);
-        Applied applied = state.apply(entry, ++index);
-        entries.add(new Tail.LogEntry(1, index, entry.toBytes()));
-        assertThat(applied.reply()).as("%s", command).isInstanceOf(Reply.Done.class);
+        CommandEntry entry = new CommandEntry(new UUID(0x09, now), epoch, now, command);
+        ApplyResult applied = state.apply(entry, ++index);
+        entries.add(new LogTail.LogEntry(1, index, entry.toBytes()));
+        assertThat(applied.reply()).as("%s", command).isInstanceOf(CommandReply.Done.class);
         state = applied.state();
         return this;
     }
 
     /** What a new leader has: the same state, read back from its bytes. */
-    public RecordView reread() {
-        return RecordView.in(ClusterState.parse(state.toBytes()));
+    public StateQueries reread() {
+        return StateQueries.in(ClusterState.parse(state.toBytes()));
     }
 
     /** The other site goes on from this state by force; this cluster stays as it is. */
@@ -259,28 +259,28 @@ public final class TestCluster {
         UUID seed = new UUID(0x5e, epoch.encoded());
         TestCluster other = new TestCluster(ClusterState.empty());
         other.now = now;
-        other.apply(epoch, new Command.SeedBegin(seed, bytes.size(), sha256(bytes)));
+        other.apply(epoch, new StateCommand.SeedBegin(seed, bytes.size(), sha256(bytes)));
         int most = 1 << 20;
         for (int at = 0; at < bytes.size(); at += most) {
             other.apply(
                     epoch,
-                    new Command.SeedChunk(
+                    new StateCommand.SeedChunk(
                             seed,
                             at / most,
                             bytes.substring(at, Math.min(bytes.size(), at + most))));
         }
         other.apply(
                 epoch,
-                new Command.SeedEnd(
+                new StateCommand.SeedEnd(
                         seed,
-                        new Command.EpochChange(
+                        new StateCommand.EpochChange(
                                 epoch,
                                 new UUID(0x11, epoch.encoded()),
                                 Optional.of(state.epochs().getLast().change().lineage()),
                                 1,
                                 index,
                                 state.hash(),
-                                ChangeKind.FORCED,
+                                EpochChangeKind.FORCED,
                                 "",
                                 "failover: fire",
                                 "ada",
@@ -291,11 +291,11 @@ public final class TestCluster {
     /** A member of a lost site that is back hands over what it had of its own. */
     public TestCluster handOver(String member, TestCluster lost) {
         UUID lineage = lost.state.epochs().getLast().change().lineage();
-        ReturnReport report =
-                Divergence.report(
+        DivergenceReport report =
+                DivergenceDetector.report(
                         member,
                         lineage,
-                        Divergence.forkOf(lineage, lost.state, state).orElseThrow(),
+                        DivergenceDetector.forkOf(lineage, lost.state, state).orElseThrow(),
                         lost.state,
                         lost.entries,
                         1,
@@ -303,9 +303,9 @@ public final class TestCluster {
                         state);
         ByteString bytes = report.toBytes();
         UUID upload = new UUID(0x4e9, now);
-        apply(new Command.ReportBegin(member, upload, bytes.size(), sha256(bytes)));
-        apply(new Command.ReportChunk(upload, 0, bytes));
-        return apply(new Command.ReportEnd(upload));
+        apply(new StateCommand.ReportBegin(member, upload, bytes.size(), sha256(bytes)));
+        apply(new StateCommand.ReportChunk(upload, 0, bytes));
+        return apply(new StateCommand.ReportEnd(upload));
     }
 
     /** The other site goes on from this state as planned: it has everything. */
@@ -315,18 +315,18 @@ public final class TestCluster {
 
     /** The same, in these words of an operator. */
     public TestCluster switchover(Epoch epoch, String reason) {
-        state.unprotectedPieces().forEach(j -> apply(new Command.ProtectedMark(j.id())));
-        apply(new Command.SwitchPrepare(epoch.site(), "home", "ada", 0));
+        state.unprotectedPieces().forEach(j -> apply(new StateCommand.ProtectedMark(j.id())));
+        apply(new StateCommand.SwitchPrepare(epoch.site(), "home", "ada", 0));
         return apply(
                 epoch,
-                new Command.EpochChange(
+                new StateCommand.EpochChange(
                         epoch,
                         new UUID(0x11, epoch.encoded()),
                         Optional.of(state.epochs().getLast().change().lineage()),
                         1,
                         index,
                         state.hash(),
-                        ChangeKind.PLANNED,
+                        EpochChangeKind.PLANNED,
                         epoch.site() == Site.DR ? "d1" : "l1",
                         reason,
                         "ada",
@@ -334,15 +334,15 @@ public final class TestCluster {
     }
 
     /** What revokes a client's agents as of now, as far as the record tells. */
-    public Command revocation(UUID client) {
+    public StateCommand revocation(UUID client) {
         String signed =
                 "holdfast-revocation-1 %s %s agent/%s signature"
                         .formatted(CLUSTER, Instant.ofEpochSecond(now() / SECOND), client);
-        return new Command.PutResource(
+        return new StateCommand.PutResource(
                 new RevocationResource("of " + client + " at " + now(), signed, "ada", "")
                         .toResource(
                                 UUID.nameUUIDFromBytes(signed.getBytes(StandardCharsets.UTF_8))),
-                Command.NEW);
+                StateCommand.NEW);
     }
 
     /** Opens a backup. */
@@ -351,7 +351,7 @@ public final class TestCluster {
     }
 
     public JobRecord backup(UUID client, int number, String level) {
-        RecordView lookup = lookup();
+        StateQueries lookup = lookup();
         return open(
                 JobPlanner.backup(
                         lookup,
@@ -365,7 +365,7 @@ public final class TestCluster {
     }
 
     public JobRecord open(Job job, String kind, UUID client, String level) {
-        apply(new Command.JobOpened(job, kind, client, level));
+        apply(new StateCommand.JobOpened(job, kind, client, level));
         return job(job.id());
     }
 
@@ -386,7 +386,7 @@ public final class TestCluster {
     public JobRecord complete(JobRecord job, long files, Map<String, String> more) {
         CatalogRecord row = JobPlanner.row(lookup(), job, 1000, more);
         apply(
-                new Command.JobEnded(
+                new StateCommand.JobEnded(
                         job.id(),
                         JobState.COMPLETE,
                         Optional.of(row),
@@ -399,7 +399,7 @@ public final class TestCluster {
 
     public JobRecord end(JobRecord job, JobState end, String message) {
         apply(
-                new Command.JobEnded(
+                new StateCommand.JobEnded(
                         job.id(),
                         end,
                         Optional.empty(),
@@ -411,7 +411,7 @@ public final class TestCluster {
     }
 
     public JobRecord markProtected(JobRecord job) {
-        apply(new Command.ProtectedMark(job.id()));
+        apply(new StateCommand.ProtectedMark(job.id()));
         return job(job.id());
     }
 
@@ -427,9 +427,9 @@ public final class TestCluster {
 
     private TestCluster expire(Optional<Site> onlyAt, JobRecord job) {
         return apply(
-                new Command.Expire(
+                new StateCommand.Expire(
                         List.of(
-                                new Command.Expiring(
+                                new StateCommand.Expiring(
                                         job.row().orElseThrow().piece(),
                                         job.pieceHeader().orElseThrow(),
                                         job.client(),

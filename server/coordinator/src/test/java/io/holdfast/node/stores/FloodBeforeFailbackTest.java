@@ -5,25 +5,25 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.grpc.ManagedChannel;
 import io.holdfast.catalog.CatalogRow;
 import io.holdfast.chunk.ChunkId;
+import io.holdfast.chunk.ChunkSealer;
 import io.holdfast.chunk.ChunkStore;
 import io.holdfast.chunk.ClientKeys;
 import io.holdfast.chunk.Frame;
-import io.holdfast.chunk.Mender;
+import io.holdfast.chunk.FrameRepairer;
 import io.holdfast.chunk.PieceHeader;
-import io.holdfast.chunk.Sealer;
 import io.holdfast.chunk.folder.FolderChunkStore;
-import io.holdfast.chunk.gc.CollectedStore;
+import io.holdfast.chunk.gc.CollectableStore;
 import io.holdfast.chunk.memory.MemoryChunkStore;
 import io.holdfast.node.jobs.JobPlanner;
-import io.holdfast.node.state.Catalogs;
+import io.holdfast.node.state.CatalogResponses;
 import io.holdfast.node.state.TestCluster;
-import io.holdfast.replication.ship.Scrub;
+import io.holdfast.replication.ship.FrameShipper;
 import io.holdfast.replication.ship.ShipOptions;
-import io.holdfast.replication.ship.Shipper;
-import io.holdfast.replication.state.Command;
+import io.holdfast.replication.ship.StoreScrubber;
 import io.holdfast.replication.state.JobRecord;
 import io.holdfast.replication.state.JobState;
 import io.holdfast.replication.state.JobTotals;
+import io.holdfast.replication.state.StateCommand;
 import io.holdfast.standard.CatalogRecord;
 import io.holdfast.standard.Chunking;
 import io.holdfast.standard.Endpoint;
@@ -39,7 +39,7 @@ import io.holdfast.transport.tls.GrpcServerHost;
 import io.holdfast.transport.tls.GrpcTls;
 import io.holdfast.transport.tls.PeerIdentity;
 import io.holdfast.transport.tls.TlsMaterial;
-import io.holdfast.transport.wire.Wire;
+import io.holdfast.transport.wire.WireCodec;
 import java.lang.reflect.InvocationTargetException;
 import java.lang.reflect.Proxy;
 import java.net.InetSocketAddress;
@@ -63,7 +63,7 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** A real record, shipper and scrub, wired as Shipping and StoreCare wire them. The thief is client crit. */
+/** A real record, shipper and scrub, wired as Shipping and StoreRepairService wire them. The thief is client crit. */
 @Tag("slow")
 class FloodBeforeFailbackTest {
     private static final Endpoint HOME = Endpoint.parse(TestCluster.STORAGE);
@@ -96,14 +96,15 @@ class FloodBeforeFailbackTest {
         ClientKeys keys = TestCluster.keys(client);
         List<byte[]> frames = new ArrayList<>();
         byte[] header;
-        try (Sealer sealer = new Sealer(keys)) {
+        try (ChunkSealer sealer = new ChunkSealer(keys)) {
             SplittableRandom random = new SplittableRandom(number);
             for (int i = 0; i < chunks; i++) {
                 byte[] plain = new byte[20_000];
                 random.nextBytes(plain);
                 frames.add(sealer.data(plain, 0, plain.length).frame());
             }
-            Sealer.Sealed root = sealer.node(new byte[1], frames.stream().map(Frame::id).toList());
+            ChunkSealer.Sealed root =
+                    sealer.node(new byte[1], frames.stream().map(Frame::id).toList());
             frames.add(root.frame());
             header =
                     PieceHeader.seal(row, job.id(), false, Chunking.DEFAULT, root.reference(), keys)
@@ -116,7 +117,7 @@ class FloodBeforeFailbackTest {
             assertThat(store.commitPiece(SESSION, header)).isEmpty();
         }
         cluster.apply(
-                new Command.JobEnded(
+                new StateCommand.JobEnded(
                         job.id(),
                         JobState.COMPLETE,
                         Optional.of(row),
@@ -134,7 +135,7 @@ class FloodBeforeFailbackTest {
                 InstantSource.system());
     }
 
-    private Shipper shipTo(ChunkStore store, Endpoint storage, Site site) throws Exception {
+    private FrameShipper shipTo(ChunkStore store, Endpoint storage, Site site) throws Exception {
         StorageService service =
                 new StorageService(
                         store,
@@ -157,13 +158,13 @@ class FloodBeforeFailbackTest {
                         Set.of(PeerIdentity.STORAGE));
         open.add(channel::shutdownNow);
         Duration soon = Duration.ofMillis(100);
-        Shipper shipper =
-                new Shipper(
+        FrameShipper shipper =
+                new FrameShipper(
                         other,
                         "peer",
                         new StorageClient(
                                 channel,
-                                Wire.contexts(TestCluster.CLUSTER, () -> TestCluster.FIRST),
+                                WireCodec.contexts(TestCluster.CLUSTER, () -> TestCluster.FIRST),
                                 new StorageClient.Options(
                                         Duration.ofSeconds(20), Duration.ofSeconds(20), 1 << 20)),
                         () -> TestCluster.FIRST,
@@ -181,15 +182,16 @@ class FloodBeforeFailbackTest {
                         InstantSource.system(),
                         System::nanoTime);
         open.add(shipper);
-        shipper.expect(() -> Shipping.unprotected(cluster.state(), storage, site));
-        shipper.owes(() -> Shipping.claims(cluster.state(), site));
+        shipper.expect(() -> StoreReplication.unprotected(cluster.state(), storage, site));
+        shipper.owes(() -> StoreReplication.claims(cluster.state(), site));
         Instant now = Instant.ofEpochSecond(cluster.now() / 1_000_000);
-        shipper.afterRevocation(() -> !Shipping.revokedLately(cluster.state(), now).isEmpty());
+        shipper.afterRevocation(
+                () -> !StoreReplication.revokedLately(cluster.state(), now).isEmpty());
         return shipper.start();
     }
 
-    private Scrub scrub(CollectedStore store, Endpoint storage, Site site) {
-        Mender.Other far =
+    private StoreScrubber scrub(CollectableStore store, Endpoint storage, Site site) {
+        FrameRepairer.RemoteStore far =
                 (ids, sink) -> {
                     for (ChunkId id : ids) {
                         sink.accept(other.read(id));
@@ -201,39 +203,40 @@ class FloodBeforeFailbackTest {
                         resource -> FreeSpace.of(store.usage(), resource),
                         System::nanoTime,
                         Instant.EPOCH);
-        Scrub scrub =
-                new Scrub(
+        StoreScrubber scrub =
+                new StoreScrubber(
                         store,
-                        new Mender(
+                        new FrameRepairer(
                                 store,
                                 far,
                                 piece -> budgets.of(piece.record().client().toString())),
-                        () -> StoreCare.proven(cluster.state(), storage, site),
+                        () -> StoreRepairService.proven(cluster.state(), storage, site),
                         folder.resolve("marks"),
-                        new Scrub.Options(
+                        new StoreScrubber.Options(
                                 Duration.ofDays(30),
                                 1 << 30,
                                 Duration.ofMillis(20),
                                 Duration.ofMillis(200),
                                 true),
                         InstantSource.system());
-        PieceWords words = new PieceWords(_ -> new Catalogs<>(List.of(), Map.of(), 0));
+        PieceStatusLookup words =
+                new PieceStatusLookup(_ -> new CatalogResponses<>(List.of(), Map.of(), 0));
         scrub.excuses(() -> words.unendable(cluster.state(), Instant.now()));
         open.add(scrub);
         return scrub.start();
     }
 
     /** On what seems to be a disk of 20 MB. */
-    private CollectedStore small() throws Exception {
+    private CollectableStore small() throws Exception {
         FolderChunkStore real =
                 FolderChunkStore.open(
                         folder.resolve("store"), new FolderChunkStore.Options(1 << 20));
         open.add(real);
         AtomicLong used = new AtomicLong();
-        return (CollectedStore)
+        return (CollectableStore)
                 Proxy.newProxyInstance(
                         getClass().getClassLoader(),
-                        new Class<?>[] {CollectedStore.class},
+                        new Class<?>[] {CollectableStore.class},
                         (_, method, arguments) -> {
                             if (method.getName().equals("usage")) {
                                 return new ChunkStore.Usage(
@@ -269,20 +272,21 @@ class FloodBeforeFailbackTest {
                 missing.add(row.header());
             }
         }
-        return StorageMoves.lacks(cluster.state(), rows, missing, Site.LOCAL);
+        return StorageFailovers.lacks(cluster.state(), rows, missing, Site.LOCAL);
     }
 
     /** The runbook "A storage is lost". While DR's store serves, the Protector marks each piece at once. Half of the new disk is needed for what lies behind his flood. */
     @Test
     void aNewStoreGetsOthersBackupsBehindARevokedClients() throws Exception {
         cluster.markProtected(backUp(TestCluster.NONCRIT, 1, 5, other));
-        cluster.apply(new Command.StorageFailover(HOME, Site.DR, List.of(), "ada", "disk died"));
+        cluster.apply(
+                new StateCommand.StorageFailover(HOME, Site.DR, List.of(), "ada", "disk died"));
         cluster.markProtected(backUp(TestCluster.CRIT, 2, 1_500, other));
         cluster.markProtected(backUp(TestCluster.NONCRIT, 3, 500, other));
         cluster.apply(cluster.revocation(TestCluster.CRIT));
-        CollectedStore home = small();
+        CollectableStore home = small();
         scrub(home, HOME, Site.LOCAL);
-        Shipper shipper = shipTo(home, HOME, Site.LOCAL);
+        FrameShipper shipper = shipTo(home, HOME, Site.LOCAL);
 
         within(40, () -> failbackLacks(home).isEmpty());
         assertThat(failbackLacks(home))
@@ -297,16 +301,16 @@ class FloodBeforeFailbackTest {
         cluster.markProtected(backUp(TestCluster.NONCRIT, 2, 5, other));
         cluster.apply(cluster.revocation(TestCluster.CRIT));
         Endpoint atDr = cluster.lookup().at(HOME, Site.DR).orElseThrow();
-        CollectedStore dr = small();
-        Scrub scrub = scrub(dr, atDr, Site.DR);
-        Shipper shipper = shipTo(dr, atDr, Site.DR);
+        CollectableStore dr = small();
+        StoreScrubber scrub = scrub(dr, atDr, Site.DR);
+        FrameShipper shipper = shipTo(dr, atDr, Site.DR);
 
         within(40, () -> dr.holds(rows.getLast().header()));
         assertThat(dr.holds(rows.getLast().header()))
                 .as(
                         "%s; %s; free %d",
                         shipper.status().lastError(),
-                        StoreCare.sentences(scrub.report()),
+                        StoreRepairService.sentences(scrub.report()),
                         dr.usage().freeBytes())
                 .isTrue();
     }
@@ -323,7 +327,7 @@ class FloodBeforeFailbackTest {
         within(40, () -> dr.inventory().size() == other.inventory().size());
         assertThat(dr.inventory()).hasSameSizeAs(other.inventory());
         assertThat(dr.inventory().subList(0, 7))
-                .extracting(ChunkStore.Tailed::id)
+                .extracting(ChunkStore.TailEntry::id)
                 .contains(rows.getLast().header());
     }
 
@@ -332,8 +336,9 @@ class FloodBeforeFailbackTest {
     void aSmallerStoreIsSharedOut() throws Exception {
         cluster.markProtected(backUp(TestCluster.CRIT, 1, 1_500, other));
         cluster.markProtected(backUp(TestCluster.NONCRIT, 2, 100, other));
-        CollectedStore dr = small();
-        Shipper shipper = shipTo(dr, cluster.lookup().at(HOME, Site.DR).orElseThrow(), Site.DR);
+        CollectableStore dr = small();
+        FrameShipper shipper =
+                shipTo(dr, cluster.lookup().at(HOME, Site.DR).orElseThrow(), Site.DR);
 
         within(
                 40,
@@ -347,13 +352,13 @@ class FloodBeforeFailbackTest {
     /** Nobody can end it, so else no backup of anybody would be shown as protected. */
     @Test
     void aRevokedClientsHeldPieceWithoutRoomIsNoDamage() throws Exception {
-        CollectedStore dr = small();
+        CollectableStore dr = small();
         cluster.markProtected(backUp(TestCluster.NONCRIT, 1, 5, other, dr));
-        Scrub scrub = scrub(dr, cluster.lookup().at(HOME, Site.DR).orElseThrow(), Site.DR);
+        StoreScrubber scrub = scrub(dr, cluster.lookup().at(HOME, Site.DR).orElseThrow(), Site.DR);
         within(60, () -> scrub.report().through().isAfter(Instant.EPOCH));
         cluster.markProtected(backUp(TestCluster.CRIT, 2, 1_500, other));
         cluster.apply(
-                new Command.HoldAdd(
+                new StateCommand.HoldAdd(
                         new UUID(7, 7),
                         Optional.empty(),
                         Optional.of(TestCluster.CRIT),
@@ -366,7 +371,7 @@ class FloodBeforeFailbackTest {
 
         within(60, () -> !scrub.report().isHurt());
         assertThat(scrub.report().isHurt()).isFalse();
-        assertThat(StoreCare.notes(scrub))
+        assertThat(StoreRepairService.notes(scrub))
                 .singleElement()
                 .asString()
                 .contains("of client crit", "a hold");
@@ -375,11 +380,11 @@ class FloodBeforeFailbackTest {
     /** The store was level once: it was only away, or the new one has caught up before he begins. */
     @Test
     void theScrubLeavesTheRoomThatTheNodeNeeds() throws Exception {
-        CollectedStore home = small();
+        CollectableStore home = small();
         cluster.markProtected(backUp(TestCluster.NONCRIT, 1, 5, other, home));
-        Scrub scrub = scrub(home, HOME, Site.LOCAL);
+        StoreScrubber scrub = scrub(home, HOME, Site.LOCAL);
         within(60, () -> scrub.report().through().isAfter(Instant.EPOCH));
-        cluster.apply(new Command.StorageFailover(HOME, Site.DR, List.of(), "ada", "away"));
+        cluster.apply(new StateCommand.StorageFailover(HOME, Site.DR, List.of(), "ada", "away"));
         cluster.markProtected(backUp(TestCluster.CRIT, 2, 1_500, other));
 
         cluster.markProtected(backUp(TestCluster.NONCRIT, 3, 5, other));
@@ -388,7 +393,7 @@ class FloodBeforeFailbackTest {
                 60,
                 () -> scrub.report().noRoom().isPresent() && home.holds(rows.getLast().header()));
         assertThat(home.usage().freeBytes()).isGreaterThan(home.usage().reservedBytes());
-        assertThat(StoreCare.sentences(scrub.report()))
+        assertThat(StoreRepairService.sentences(scrub.report()))
                 .singleElement()
                 .asString()
                 .contains("no room", "of client crit");

@@ -10,7 +10,7 @@ import io.micronaut.scheduling.TaskExecutors;
 import io.micronaut.scheduling.annotation.ExecuteOn;
 import java.util.List;
 
-/** Being told. */
+/** The REST routes for alerts. */
 @Controller("/api/v1")
 @ExecuteOn(TaskExecutors.BLOCKING)
 class AlertsController {
@@ -23,7 +23,7 @@ class AlertsController {
     /** Has every node send a test by an alert. */
     @Post("/alerts/tests")
     List<AlertApi.AlertTried> testAlert(HttpRequest<?> request, @Body AlertApi.AlertTrial body) {
-        Calls.required("alert", body.alert());
-        return Calls.as(request, () -> api.testAlert(body));
+        ControllerSupport.required("alert", body.alert());
+        return ControllerSupport.as(request, () -> api.testAlert(body));
     }
 }

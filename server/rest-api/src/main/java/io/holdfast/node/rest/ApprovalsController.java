@@ -24,33 +24,33 @@ class ApprovalsController {
     /** Whether four eyes are on, who counts, and the requests. */
     @Get
     ApprovalApi.Approvals approvals(HttpRequest<?> request) {
-        return Calls.as(request, api::approvals);
+        return ControllerSupport.as(request, api::approvals);
     }
 
     /** Signs for a request; the last signature carries it out. */
     @Post("/approve")
     Saved<ApprovalApi.Request> approve(HttpRequest<?> request, @Body ApprovalApi.Verdict body) {
-        Calls.required("request", body.request());
-        return Calls.as(request, () -> api.approve(body));
+        ControllerSupport.required("request", body.request());
+        return ControllerSupport.as(request, () -> api.approve(body));
     }
 
     /** Ends a request. */
     @Post("/reject")
     Saved<ApprovalApi.Request> reject(HttpRequest<?> request, @Body ApprovalApi.Verdict body) {
-        Calls.required("request", body.request());
-        return Calls.as(request, () -> api.reject(body));
+        ControllerSupport.required("request", body.request());
+        return ControllerSupport.as(request, () -> api.reject(body));
     }
 
     /** Asks to switch four eyes on or off. */
     @Post("/switch")
     Saved<ApprovalApi.Request> switchFourEyes(
             HttpRequest<?> request, @Body ApprovalApi.Switch body) {
-        return Calls.as(request, () -> api.switchFourEyes(body));
+        return ControllerSupport.as(request, () -> api.switchFourEyes(body));
     }
 
     /** Asks to be among those who count. */
     @Post("/join")
     Saved<ApprovalApi.Request> joinFourEyes(HttpRequest<?> request, @Body ApprovalApi.Join body) {
-        return Calls.as(request, () -> api.joinFourEyes(body));
+        return ControllerSupport.as(request, () -> api.joinFourEyes(body));
     }
 }

@@ -13,7 +13,7 @@ import io.micronaut.scheduling.annotation.ExecuteOn;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
-/** Who did what. */
+/** The REST routes for the audit log. */
 @Controller("/api/v1/audit")
 @ExecuteOn(TaskExecutors.BLOCKING)
 class AuditController {
@@ -24,7 +24,7 @@ class AuditController {
     }
 
     /** Entries of the audit log, newest first. */
-    @NodesToo("learns whether another node's program knows the audit log")
+    @AllowNodes("learns whether another node's program knows the audit log")
     @Get
     AuditApi.AuditPage audit(
             HttpRequest<?> request,
@@ -34,30 +34,30 @@ class AuditController {
             @QueryValue @Nullable Long since,
             @QueryValue @Nullable Long before,
             @QueryValue(defaultValue = "50") int limit) {
-        return Calls.as(
+        return ControllerSupport.as(
                 request,
                 () -> api.audit(new AuditApi.AuditFilter(who, text, result, since, before, limit)));
     }
 
     /** The lines of one part of the log, as they are hashed. Part 0 has entries 1 to 500. */
-    @NodesToo("fetches what its own copy lacks")
+    @AllowNodes("fetches what its own copy lacks")
     @Get("/parts/{part}")
     List<String> auditPart(HttpRequest<?> request, long part) {
-        return Calls.as(request, () -> api.auditPart(part));
+        return ControllerSupport.as(request, () -> api.auditPart(part));
     }
 
     /** Has every node compare its copy with the record. */
-    @NodesToo("asks the other nodes for an operator")
+    @AllowNodes("asks the other nodes for an operator")
     @Get("/proofs")
     List<AuditApi.AuditProof> verifyAudit(HttpRequest<?> request) {
-        return Calls.as(request, api::verifyAudit);
+        return ControllerSupport.as(request, api::verifyAudit);
     }
 
     /** For nodes alone: enters what the asking node has noted. */
-    @NodesToo("hands the leader what it has noted")
+    @AllowNodes("hands the leader what it has noted")
     @Post("/deeds")
     AuditApi.AuditSize enterDeeds(HttpRequest<?> request, @Body AuditApi.NotedDeeds body) {
-        Calls.required("lines", body.lines());
-        return Calls.as(request, () -> api.enterDeeds(body));
+        ControllerSupport.required("lines", body.lines());
+        return ControllerSupport.as(request, () -> api.enterDeeds(body));
     }
 }

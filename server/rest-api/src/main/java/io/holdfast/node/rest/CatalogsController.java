@@ -22,15 +22,15 @@ class CatalogsController {
     }
 
     /** Data pieces of all catalogs, newest first, and which catalogs are silent. */
-    @NodesToo("shows an operator what the leader knows")
-    @OwnersToo
+    @AllowNodes("shows an operator what the leader knows")
+    @AllowOwners
     @Get("/pieces")
     CatalogApi.PieceList pieces(
             HttpRequest<?> request,
             @QueryValue @Nullable String client,
             @QueryValue(defaultValue = "100") int limit,
             @QueryValue @Nullable Long until) {
-        return Calls.as(
+        return ControllerSupport.as(
                 request,
                 () -> api.listPieces(new Requests.PieceFilter(client, limit, true, until)));
     }

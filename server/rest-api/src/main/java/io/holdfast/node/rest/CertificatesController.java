@@ -27,23 +27,23 @@ class CertificatesController {
 
     /** The certificates of nodes, issuers and operators, and of the agents that nodes have seen. */
     @Get("/certificates")
-    @NodesToo("a node lists what the others have issued, too")
+    @AllowNodes("a node lists what the others have issued, too")
     List<CertificateView> certificates(HttpRequest<?> request) {
-        return Calls.as(request, api::certificates);
+        return ControllerSupport.as(request, api::certificates);
     }
 
     /** Certifies the key that the record has for a client's agent; PEM. */
     @Post("/certificates/agents")
     List<String> certifyAgent(HttpRequest<?> request, @Body CertificateApi.AgentToCertify body) {
-        Calls.required("client", body.client());
-        Calls.required("site", body.site());
-        return List.of(Calls.as(request, () -> api.certifyAgent(body)));
+        ControllerSupport.required("client", body.client());
+        ControllerSupport.required("site", body.site());
+        return List.of(ControllerSupport.as(request, () -> api.certifyAgent(body)));
     }
 
     /** Gives nodes renewed certificates for the keys that they have. */
     @Post("/certificates/renewals")
     List<String> renewCertificates(HttpRequest<?> request, @Body CertificateApi.Renewals body) {
-        return Calls.as(request, () -> api.renewCertificates(body));
+        return ControllerSupport.as(request, () -> api.renewCertificates(body));
     }
 
     /** Revokes certificates. The operator is taken from the certificate. */
@@ -51,9 +51,9 @@ class CertificatesController {
     Saved<ResourceView> revoke(HttpRequest<?> request, @Body CertificateApi.Revoke body) {
         CertificateApi.Revoke complete =
                 new CertificateApi.Revoke(
-                        Calls.required("signed", body.signed()),
-                        PeerFilter.caller(request).id(),
+                        ControllerSupport.required("signed", body.signed()),
+                        PeerAuthFilter.caller(request).id(),
                         Optional.ofNullable(body.reason()).orElse(""));
-        return Calls.as(request, () -> api.revoke(complete));
+        return ControllerSupport.as(request, () -> api.revoke(complete));
     }
 }

@@ -26,7 +26,7 @@ import java.util.List;
 import java.util.Optional;
 import java.util.UUID;
 
-/** The disaster and the way home. A failover is asked of a node of the site that shall take over. */
+/** The REST routes for failover and failback. A failover is asked of a node of the site that shall take over. */
 @Controller("/api/v1")
 @ExecuteOn(TaskExecutors.BLOCKING)
 class FailoverController {
@@ -39,26 +39,26 @@ class FailoverController {
     /** What a failover at this node would do. Changes nothing. */
     @Get("/failover/preflight")
     PreflightView preflight(HttpRequest<?> request) {
-        return Calls.as(request, api::failoverPreflight);
+        return ControllerSupport.as(request, api::failoverPreflight);
     }
 
     /** Makes this node's site the active one. The operator is taken from the certificate. */
     @Post("/failover")
     FailoverView failover(HttpRequest<?> request, @Body Requests.Failover body) {
-        Calls.requireDirect(request, "a failover");
+        ControllerSupport.requireDirect(request, "a failover");
         Requests.Failover complete =
                 new Requests.Failover(
                         body.force(),
-                        PeerFilter.caller(request).id(),
+                        PeerAuthFilter.caller(request).id(),
                         Optional.ofNullable(body.reason()).orElse(""),
-                        Calls.operation(request, body.operation()));
-        return Calls.as(request, () -> api.failover(complete));
+                        ControllerSupport.operation(request, body.operation()));
+        return ControllerSupport.as(request, () -> api.failover(complete));
     }
 
     /** What was acknowledged at the lost site and is not known to be here. */
     @Get("/failover/loss-ledger")
     LossLedgerView lossLedger(HttpRequest<?> request) {
-        return Calls.as(request, api::lossLedger);
+        return ControllerSupport.as(request, api::lossLedger);
     }
 
     /** Switches automatic failover. The operator is taken from the certificate. */
@@ -68,9 +68,9 @@ class FailoverController {
                 new Requests.AutoFailover(
                         body.on(),
                         body.requires(),
-                        PeerFilter.caller(request).id(),
+                        PeerAuthFilter.caller(request).id(),
                         Optional.ofNullable(body.reason()).orElse(""));
-        return Calls.as(request, () -> api.autoFailover(complete));
+        return ControllerSupport.as(request, () -> api.autoFailover(complete));
     }
 
     /** Chooses what becomes of writes that cannot be PROTECTED; the operator is the certificate's. */
@@ -78,10 +78,10 @@ class FailoverController {
     Saved<StatusView> ackPolicy(HttpRequest<?> request, @Body Requests.ChooseAckPolicy body) {
         Requests.ChooseAckPolicy complete =
                 new Requests.ChooseAckPolicy(
-                        Calls.required("policy", body.policy()),
-                        PeerFilter.caller(request).id(),
+                        ControllerSupport.required("policy", body.policy()),
+                        PeerAuthFilter.caller(request).id(),
                         Optional.ofNullable(body.reason()).orElse(""));
-        return Calls.as(request, () -> api.ackPolicy(complete));
+        return ControllerSupport.as(request, () -> api.ackPolicy(complete));
     }
 
     /** Hands the cluster over to the other site. The operator is taken from the certificate. */
@@ -89,28 +89,28 @@ class FailoverController {
     SwitchoverView switchover(HttpRequest<?> request, @Body Requests.Switchover body) {
         Requests.Switchover complete =
                 new Requests.Switchover(
-                        Calls.required("to", body.to()),
-                        PeerFilter.caller(request).id(),
+                        ControllerSupport.required("to", body.to()),
+                        PeerAuthFilter.caller(request).id(),
                         Optional.ofNullable(body.reason()).orElse(""),
-                        Calls.operation(request, body.operation()),
+                        ControllerSupport.operation(request, body.operation()),
                         body.drainSeconds(),
                         body.barrierSeconds());
-        return Calls.as(request, () -> api.switchover(complete));
+        return ControllerSupport.as(request, () -> api.switchover(complete));
     }
 
     /** How far a failover or switchover is whose request this node has not answered yet. */
-    @NodesToo("tells an operator how far the leader is")
+    @AllowNodes("tells an operator how far the leader is")
     @Get("/moves/{operation}")
     MoveView move(HttpRequest<?> request, String operation) {
-        UUID id = Calls.uuid("failover or switchover", operation);
-        return Calls.as(request, () -> api.move(id));
+        UUID id = ControllerSupport.uuid("failover or switchover", operation);
+        return ControllerSupport.as(request, () -> api.move(id));
     }
 
     /** What became of a site that returned. */
-    @NodesToo("shows an operator what the leader knows")
+    @AllowNodes("shows an operator what the leader knows")
     @Get("/reconcile")
     ReconcileView reconcile(HttpRequest<?> request) {
-        return Calls.as(request, api::reconcileReport);
+        return ControllerSupport.as(request, api::reconcileReport);
     }
 
     /** Makes one change of the returned site here too. The operator is taken from the certificate. */
@@ -118,10 +118,10 @@ class FailoverController {
     Saved<ReconcileView.Setting> reapply(HttpRequest<?> request, @Body Requests.Reapply body) {
         Requests.Reapply complete =
                 new Requests.Reapply(
-                        Calls.required("item", body.item()),
+                        ControllerSupport.required("item", body.item()),
                         body.oursVersion(),
-                        PeerFilter.caller(request).id());
-        return Calls.as(request, () -> api.reconcileApply(complete));
+                        PeerAuthFilter.caller(request).id());
+        return ControllerSupport.as(request, () -> api.reconcileApply(complete));
     }
 
     /** Signs every report of a return. The operator is taken from the certificate. */
@@ -129,23 +129,23 @@ class FailoverController {
     Saved<ReconcileView> sign(HttpRequest<?> request, @Body Requests.Sign body) {
         Requests.Sign complete =
                 new Requests.Sign(
-                        PeerFilter.caller(request).id(),
+                        PeerAuthFilter.caller(request).id(),
                         Optional.ofNullable(body.reason()).orElse(""),
                         body.dropRevocations());
-        return Calls.as(request, () -> api.reconcileSign(complete));
+        return ControllerSupport.as(request, () -> api.reconcileSign(complete));
     }
 
     /** Which site acts, and how the other one stands. Asks nobody. */
-    @OwnersToo
+    @AllowOwners
     @Get("/sites/standing")
     StandingView standing(HttpRequest<?> request) {
-        return Calls.as(request, api::standing);
+        return ControllerSupport.as(request, api::standing);
     }
 
     /** What the record says of a move to the site that is not active. Asks nobody. */
     @Get("/sites/outlook")
     OutlookView outlook(HttpRequest<?> request) {
-        return Calls.as(request, api::outlook);
+        return ControllerSupport.as(request, api::outlook);
     }
 
     /** Adds or removes a site, or a storage node. */
@@ -153,47 +153,48 @@ class FailoverController {
     Saved<String> changeSite(HttpRequest<?> request, @Body SiteApi.SiteChange body) {
         SiteApi.SiteChange complete =
                 new SiteApi.SiteChange(
-                        Calls.required("site", body.site()),
-                        Calls.required("hosts", body.hosts()),
+                        ControllerSupport.required("site", body.site()),
+                        ControllerSupport.required("hosts", body.hosts()),
                         body.node());
-        return Calls.as(request, () -> api.changeSite(complete));
+        return ControllerSupport.as(request, () -> api.changeSite(complete));
     }
 
     /** The storages, and which site's stores their jobs use. */
-    @NodesToo("shows an operator what the leader knows")
+    @AllowNodes("shows an operator what the leader knows")
     @Get("/storages")
     List<StorageView> storages(HttpRequest<?> request) {
-        return Calls.as(request, api::storages);
+        return ControllerSupport.as(request, api::storages);
     }
 
     /** The other site's store is used in place of a lost one. */
     @Post("/storages/failover")
     Saved<StorageView> storageFailover(HttpRequest<?> request, @Body Requests.StorageMove body) {
         Requests.StorageMove complete = complete(request, body);
-        return Calls.as(request, () -> api.storageFailover(complete));
+        return ControllerSupport.as(request, () -> api.storageFailover(complete));
     }
 
     /** A healed storage takes over again. */
     @Post("/storages/failback")
     Saved<StorageView> storageFailback(HttpRequest<?> request, @Body Requests.StorageMove body) {
         Requests.StorageMove complete = complete(request, body);
-        return Calls.as(request, () -> api.storageFailback(complete));
+        return ControllerSupport.as(request, () -> api.storageFailback(complete));
     }
 
     /** Has the stores read themselves through, or says how far they are. */
     @Post("/verifications")
     VerificationView verify(HttpRequest<?> request, @Body Requests.Verify body) {
         Requests.Verify complete =
-                new Requests.Verify(Calls.required("run", body.run()), body.piece(), body.heal());
-        return Calls.as(request, () -> api.verify(complete));
+                new Requests.Verify(
+                        ControllerSupport.required("run", body.run()), body.piece(), body.heal());
+        return ControllerSupport.as(request, () -> api.verify(complete));
     }
 
     private static Requests.StorageMove complete(
             HttpRequest<?> request, Requests.StorageMove body) {
         return new Requests.StorageMove(
-                Calls.required("device", body.device()),
+                ControllerSupport.required("device", body.device()),
                 body.force(),
-                PeerFilter.caller(request).id(),
+                PeerAuthFilter.caller(request).id(),
                 Optional.ofNullable(body.reason()).orElse(""));
     }
 }

@@ -22,8 +22,8 @@ class FilesController {
     }
 
     /** Paths that fit a pattern, with their versions, as the clients' agents find them. */
-    @NodesToo("shows an operator what the leader knows")
-    @OwnersToo
+    @AllowNodes("shows an operator what the leader knows")
+    @AllowOwners
     @Get
     FoundView find(
             HttpRequest<?> request,
@@ -33,7 +33,7 @@ class FilesController {
             @QueryValue @Nullable Long at,
             @QueryValue(defaultValue = "50") int limit,
             @QueryValue @Nullable String scope) {
-        return Calls.as(
+        return ControllerSupport.as(
                 request,
                 () -> api.find(new FindApi.Search(pattern, exact, client, at, limit, scope)));
     }

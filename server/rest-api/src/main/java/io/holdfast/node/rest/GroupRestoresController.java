@@ -28,36 +28,36 @@ class GroupRestoresController {
     /** Writes a job into the record; no device is asked yet. */
     @Post
     Saved<GroupRestore> prepare(HttpRequest<?> request, @Body GroupPlan body) {
-        Calls.required("id", body.id());
-        Calls.required("referenceGroup", body.referenceGroup());
-        Calls.required("to", body.to());
-        return Calls.as(request, () -> api.prepareGroupRestore(body));
+        ControllerSupport.required("id", body.id());
+        ControllerSupport.required("referenceGroup", body.referenceGroup());
+        ControllerSupport.required("to", body.to());
+        return ControllerSupport.as(request, () -> api.prepareGroupRestore(body));
     }
 
     /** Starts a job that the caller has prepared. */
     @Post("/start")
     Saved<GroupRestore> start(HttpRequest<?> request, @Body GroupStart body) {
-        Calls.required("id", body.id());
-        return Calls.as(request, () -> api.startGroupRestore(body));
+        ControllerSupport.required("id", body.id());
+        return ControllerSupport.as(request, () -> api.startGroupRestore(body));
     }
 
     /** Asks no more devices. */
     @Post("/{id}/cancel")
     Saved<GroupRestore> cancel(HttpRequest<?> request, String id) {
-        UUID job = Calls.uuid("group restore", id);
-        return Calls.as(request, () -> api.cancelGroupRestore(job));
+        UUID job = ControllerSupport.uuid("group restore", id);
+        return ControllerSupport.as(request, () -> api.cancelGroupRestore(job));
     }
 
     /** Jobs, newest first, without their devices. */
     @Get
     List<GroupRestore> list(HttpRequest<?> request) {
-        return Calls.as(request, api::groupRestores);
+        return ControllerSupport.as(request, api::groupRestores);
     }
 
     /** One job, with the result of each device. */
     @Get("/{id}")
     GroupRestore one(HttpRequest<?> request, String id) {
-        UUID job = Calls.uuid("group restore", id);
-        return Calls.as(request, () -> api.groupRestore(job));
+        UUID job = ControllerSupport.uuid("group restore", id);
+        return ControllerSupport.as(request, () -> api.groupRestore(job));
     }
 }

@@ -26,19 +26,20 @@ class HistoryController {
     }
 
     /** How each client stands, and its outcomes day by day. */
-    @OwnersToo
+    @AllowOwners
     @Get("/history")
     HistoryView history(
             HttpRequest<?> request,
             @QueryValue @Nullable String client,
             @QueryValue(defaultValue = "28") int days) {
-        return Calls.as(request, () -> api.history(new HistoryApi.Period(client, days)));
+        return ControllerSupport.as(
+                request, () -> api.history(new HistoryApi.Period(client, days)));
     }
 
     /** When each store is full. */
     @Get("/history/stores")
     List<StoreForecast> stores(HttpRequest<?> request) {
-        return Calls.as(request, api::storeForecasts);
+        return ControllerSupport.as(request, api::storeForecasts);
     }
 
     /** Jobs that the record still has, 50 at a time, with counts. */
@@ -53,15 +54,15 @@ class HistoryController {
             @QueryValue @Nullable Long until,
             @QueryValue(defaultValue = "0") int skip) {
         var search = new JobSearchApi.Search(text, client, kind, outcome, from, until, skip);
-        return Calls.as(request, () -> api.searchJobs(search));
+        return ControllerSupport.as(request, () -> api.searchJobs(search));
     }
 
     /** How one job went, or goes. */
-    @NodesToo("shows an operator what the leader has heard")
-    @OwnersToo
+    @AllowNodes("shows an operator what the leader has heard")
+    @AllowOwners
     @Get("/jobs/{id}/course")
     JobSearchApi.Course course(HttpRequest<?> request, String id) {
-        UUID job = Calls.uuid("job", id);
-        return Calls.as(request, () -> api.jobCourse(job));
+        UUID job = ControllerSupport.uuid("job", id);
+        return ControllerSupport.as(request, () -> api.jobCourse(job));
     }
 }

@@ -28,52 +28,53 @@ class JobsController {
     }
 
     /** Starts a backup; 202 with its job. */
-    @NodesToo("starts what is due, when another leads by now")
-    @OwnersToo
+    @AllowNodes("starts what is due, when another leads by now")
+    @AllowOwners
     @Post("/backups")
     @Status(HttpStatus.ACCEPTED)
     JobView backup(HttpRequest<?> request, @Body Requests.Backup body) {
-        Calls.required("client", body.client());
-        Calls.required("level", body.level());
-        return Calls.as(request, () -> api.startBackup(body));
+        ControllerSupport.required("client", body.client());
+        ControllerSupport.required("level", body.level());
+        return ControllerSupport.as(request, () -> api.startBackup(body));
     }
 
     /** Starts a restore; 202 with its job. */
-    @OwnersToo
+    @AllowOwners
     @Post("/restores")
     @Status(HttpStatus.ACCEPTED)
     JobView restore(HttpRequest<?> request, @Body Requests.Restore body) {
-        Calls.required("piece", body.piece());
-        Calls.required("targetClient", body.targetClient());
-        Calls.required("targetPath", body.targetPath());
-        return Calls.as(request, () -> api.startRestore(body));
+        ControllerSupport.required("piece", body.piece());
+        ControllerSupport.required("targetClient", body.targetClient());
+        ControllerSupport.required("targetPath", body.targetPath());
+        return ControllerSupport.as(request, () -> api.startRestore(body));
     }
 
     /** Jobs, newest first, without their logs. */
-    @NodesToo("shows an operator what the leader knows")
+    @AllowNodes("shows an operator what the leader knows")
     @Get("/jobs")
     List<JobView> list(
             HttpRequest<?> request,
             @QueryValue @Nullable String client,
             @QueryValue JobView.@Nullable State state,
             @QueryValue(defaultValue = "100") int limit) {
-        return Calls.as(request, () -> api.jobs(new Requests.JobFilter(client, state, limit)));
+        return ControllerSupport.as(
+                request, () -> api.jobs(new Requests.JobFilter(client, state, limit)));
     }
 
     /** One job with its log. */
-    @NodesToo("shows what the leader knows and each node heard")
-    @OwnersToo
+    @AllowNodes("shows what the leader knows and each node heard")
+    @AllowOwners
     @Get("/jobs/{id}")
     JobView one(HttpRequest<?> request, String id) {
-        UUID job = Calls.uuid("job", id);
-        return Calls.as(request, () -> api.job(job));
+        UUID job = ControllerSupport.uuid("job", id);
+        return ControllerSupport.as(request, () -> api.job(job));
     }
 
     /** Asks a running job to stop. */
-    @OwnersToo
+    @AllowOwners
     @Post("/jobs/{id}/cancel")
     JobView cancel(HttpRequest<?> request, String id) {
-        UUID job = Calls.uuid("job", id);
-        return Calls.as(request, () -> api.cancelJob(job));
+        UUID job = ControllerSupport.uuid("job", id);
+        return ControllerSupport.as(request, () -> api.cancelJob(job));
     }
 }

@@ -26,29 +26,30 @@ class MethodsController {
     /** The packages that this node has, and which version of a method it has seen at each agent. */
     @Get
     MethodApi.Repository methods(HttpRequest<?> request, @QueryValue @Nullable String name) {
-        return Calls.as(request, () -> api.methods(name));
+        return ControllerSupport.as(request, () -> api.methods(name));
     }
 
     /** A part of a package. */
-    @NodesToo("fetches the packages that it lacks")
+    @AllowNodes("fetches the packages that it lacks")
     @Get("/packages/{sha256}")
     MethodApi.Part packagePart(
             HttpRequest<?> request, String sha256, @QueryValue(defaultValue = "0") long offset) {
-        return Calls.as(request, () -> api.packagePart(new MethodApi.PartAt(sha256, offset)));
+        return ControllerSupport.as(
+                request, () -> api.packagePart(new MethodApi.PartAt(sha256, offset)));
     }
 
     /** Gives this node the next part of a package. */
     @Post("/packages")
     MethodApi.Received uploadPackage(HttpRequest<?> request, @Body MethodApi.Part body) {
-        Calls.required("sha256", body.sha256());
-        Calls.required("content", body.content());
-        return Calls.as(request, () -> api.uploadPackage(body));
+        ControllerSupport.required("sha256", body.sha256());
+        ControllerSupport.required("content", body.content());
+        return ControllerSupport.as(request, () -> api.uploadPackage(body));
     }
 
     /** Asks a client's agent at this node's site for its methods, and pushes what it lacks. */
     @Post("/pushes")
     List<MethodApi.Check> pushMethods(HttpRequest<?> request, @Body MethodApi.Push body) {
-        Calls.required("client", body.client());
-        return Calls.as(request, () -> api.pushMethods(body));
+        ControllerSupport.required("client", body.client());
+        return ControllerSupport.as(request, () -> api.pushMethods(body));
     }
 }

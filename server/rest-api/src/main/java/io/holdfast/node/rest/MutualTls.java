@@ -16,7 +16,7 @@ import javax.net.ssl.SSLException;
 /**
  * The TLS of the server: the node's own key from memory, and clients of the same cluster whose
  * certificate is valid now. A rehearsal is refused here; other roles are judged by
- * {@link Connections}, once they have proven their keys.
+ * {@link RestConnectionLimits}, once they have proven their keys.
  */
 @Singleton
 @Replaces(CertificateProvidedSslBuilder.class)

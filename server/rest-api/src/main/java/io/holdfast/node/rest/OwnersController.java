@@ -25,74 +25,75 @@ class OwnersController {
     }
 
     /** The clients with their owners, and whether these have certified them. */
-    @OwnersToo
+    @AllowOwners
     @Get("/systems")
     List<OwnerApi.Owned> systems(HttpRequest<?> request) {
-        return Calls.as(request, api::systems);
+        return ControllerSupport.as(request, api::systems);
     }
 
     /** The verdicts on a client's restore tests, with their signatures. */
-    @OwnersToo
+    @AllowOwners
     @Get("/verdicts")
     List<OwnerApi.Verdict> verdicts(HttpRequest<?> request, @QueryValue String client) {
-        return Calls.as(request, () -> api.verdicts(client));
+        return ControllerSupport.as(request, () -> api.verdicts(client));
     }
 
     /** What a restore test has shown. */
-    @OwnersToo
+    @AllowOwners
     @Get("/tests/{id}")
     OwnerApi.RestoreTest restoreTest(HttpRequest<?> request, String id) {
-        UUID job = Calls.uuid("job", id);
-        return Calls.as(request, () -> api.restoreTest(job));
+        UUID job = ControllerSupport.uuid("job", id);
+        return ControllerSupport.as(request, () -> api.restoreTest(job));
     }
 
     /** Keeps what an owner says of a restore test. */
-    @OwnersToo
+    @AllowOwners
     @Post("/verdicts")
     Saved<OwnerApi.Verdict> judge(HttpRequest<?> request, @Body OwnerApi.Judgement body) {
-        Calls.required("test.job", Calls.required("test", body.test()).job());
-        Calls.required("comment", body.comment());
-        return Calls.as(request, () -> api.judge(body));
+        ControllerSupport.required(
+                "test.job", ControllerSupport.required("test", body.test()).job());
+        ControllerSupport.required("comment", body.comment());
+        return ControllerSupport.as(request, () -> api.judge(body));
     }
 
     /** What the owners of a client and the backup team have written to each other. */
-    @OwnersToo
+    @AllowOwners
     @Get("/messages")
     List<OwnerApi.Message> messages(HttpRequest<?> request, @QueryValue String client) {
-        return Calls.as(request, () -> api.messages(client));
+        return ControllerSupport.as(request, () -> api.messages(client));
     }
 
     /** Adds a message to these. */
-    @OwnersToo
+    @AllowOwners
     @Post("/messages")
     Saved<OwnerApi.Message> write(HttpRequest<?> request, @Body OwnerApi.Writing body) {
-        Calls.required("client", body.client());
-        Calls.required("text", body.text());
-        return Calls.as(request, () -> api.writeMessage(body));
+        ControllerSupport.required("client", body.client());
+        ControllerSupport.required("text", body.text());
+        return ControllerSupport.as(request, () -> api.writeMessage(body));
     }
 
     /** Keeps an owner's answer to hand-overs. */
-    @OwnersToo
+    @AllowOwners
     @Post("/handovers")
     Saved<List<UUID>> acknowledge(HttpRequest<?> request, @Body OwnerApi.Acknowledgement body) {
-        Calls.required("ids", body.ids());
-        return Calls.as(request, () -> api.acknowledge(body));
+        ControllerSupport.required("ids", body.ids());
+        return ControllerSupport.as(request, () -> api.acknowledge(body));
     }
 
     /** What the data owner who asks has chosen. */
-    @OwnersToo
+    @AllowOwners
     @Get("/settings")
     OwnerApi.Chosen settings(HttpRequest<?> request) {
-        return Calls.as(request, api::settings);
+        return ControllerSupport.as(request, api::settings);
     }
 
     /** Changes that. */
-    @OwnersToo
+    @AllowOwners
     @Post("/settings")
     Saved<OwnerApi.Chosen> change(HttpRequest<?> request, @Body OwnerApi.Settings body) {
-        Calls.required("tell", body.tell());
-        Calls.required("to", body.to());
-        Calls.required("dates", body.dates());
-        return Calls.as(request, () -> api.changeSettings(body));
+        ControllerSupport.required("tell", body.tell());
+        ControllerSupport.required("to", body.to());
+        ControllerSupport.required("dates", body.dates());
+        return ControllerSupport.as(request, () -> api.changeSettings(body));
     }
 }

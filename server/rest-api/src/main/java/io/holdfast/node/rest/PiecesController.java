@@ -27,8 +27,8 @@ class PiecesController {
     }
 
     /** Data pieces, newest first. */
-    @NodesToo("shows an operator what the leader knows")
-    @OwnersToo
+    @AllowNodes("shows an operator what the leader knows")
+    @AllowOwners
     @Get
     List<PieceView> list(
             HttpRequest<?> request,
@@ -36,30 +36,30 @@ class PiecesController {
             @QueryValue(defaultValue = "100") int limit,
             @QueryValue(defaultValue = "false") boolean partial,
             @QueryValue @Nullable Long until) {
-        return Calls.as(
+        return ControllerSupport.as(
                 request, () -> api.pieces(new Requests.PieceFilter(client, limit, partial, until)));
     }
 
     /** One data piece. */
-    @NodesToo("shows an operator what the leader knows")
-    @OwnersToo
+    @AllowNodes("shows an operator what the leader knows")
+    @AllowOwners
     @Get("/{id}")
     PieceView one(HttpRequest<?> request, String id) {
-        UUID piece = Calls.uuid("data piece", id);
-        return Calls.as(request, () -> api.piece(piece));
+        UUID piece = ControllerSupport.uuid("data piece", id);
+        return ControllerSupport.as(request, () -> api.piece(piece));
     }
 
     /** Its sealed header, from which an operator with the passphrase makes a grant. */
-    @NodesToo("shows an operator what the leader knows")
+    @AllowNodes("shows an operator what the leader knows")
     @Get("/{id}/header")
     SealedPiece header(HttpRequest<?> request, String id) {
-        UUID piece = Calls.uuid("data piece", id);
-        return Calls.as(request, () -> api.sealedPiece(piece));
+        UUID piece = ControllerSupport.uuid("data piece", id);
+        return ControllerSupport.as(request, () -> api.sealedPiece(piece));
     }
 
     /** Entries of its tree, opened by an agent: servers have no keys. */
-    @NodesToo("shows an operator what the leader knows")
-    @OwnersToo
+    @AllowNodes("shows an operator what the leader knows")
+    @AllowOwners
     @Get("/{id}/entries")
     List<EntryView> entries(
             HttpRequest<?> request,
@@ -68,8 +68,8 @@ class PiecesController {
             @QueryValue(defaultValue = "false") boolean recursive,
             @QueryValue @Nullable String via,
             @QueryValue @Nullable String grant) {
-        UUID piece = Calls.uuid("data piece", id);
-        return Calls.as(
+        UUID piece = ControllerSupport.uuid("data piece", id);
+        return ControllerSupport.as(
                 request,
                 () ->
                         api.ls(

@@ -14,21 +14,21 @@ import io.swagger.v3.oas.annotations.Hidden;
 import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
-/** Signing in at a portal, and its feed. {@link PeerFilter} lets nobody else in here, so it is no part of the API's description. */
+/** Signing in at a portal, and its feed. {@link PeerAuthFilter} lets nobody else in here, so it is no part of the API's description. */
 @Controller("/api/v1/portal")
 @ExecuteOn(TaskExecutors.BLOCKING)
 @Hidden
 class PortalController {
 
-    private final Portals portals;
+    private final PortalSessions portals;
 
-    PortalController(Portals portals) {
+    PortalController(PortalSessions portals) {
         this.portals = portals;
     }
 
     private <T> T ask(HttpRequest<?> request, Function<PortalApi, T> call) {
-        return Calls.origin(request)
-                .during(() -> call.apply(portals.desk(PeerFilter.session(request))));
+        return ControllerSupport.origin(request)
+                .during(() -> call.apply(portals.desk(PeerAuthFilter.session(request))));
     }
 
     @Get("/node")

@@ -21,9 +21,9 @@ class RehearsalController {
     }
 
     /** Plays a failover through in a sandbox; answers when it is gone. */
-    @NodesToo("the leader has the other site rehearse when it is due")
+    @AllowNodes("the leader has the other site rehearse when it is due")
     @Post
     RehearsalView rehearse(HttpRequest<?> request, @Body Requests.Rehearsal body) {
-        return Calls.as(request, () -> api.rehearse(body));
+        return ControllerSupport.as(request, () -> api.rehearse(body));
     }
 }

@@ -34,28 +34,28 @@ class ResourcesController {
     }
 
     /** Resources by type and name. */
-    @NodesToo("shows an operator what the leader knows")
+    @AllowNodes("shows an operator what the leader knows")
     @Get
     List<ResourceView> list(HttpRequest<?> request, @QueryValue @Nullable String type) {
-        return Calls.as(request, () -> api.resources(type));
+        return ControllerSupport.as(request, () -> api.resources(type));
     }
 
     /** Writes a resource. Its version is the one it replaces, or -1 for whichever. */
-    @NodesToo("keeps the report of its own rehearsal")
+    @AllowNodes("keeps the report of its own rehearsal")
     @Put("/{id}")
     Saved<ResourceView> put(HttpRequest<?> request, String id, @Body ResourceView resource) {
-        UUID named = Calls.uuid("resource", id);
-        if (!named.equals(Calls.required("id", resource.id()))) {
+        UUID named = ControllerSupport.uuid("resource", id);
+        if (!named.equals(ControllerSupport.required("id", resource.id()))) {
             throw new ApiException(
                     ApiException.Kind.USAGE,
                     "The path names resource " + named + " and the body " + resource.id() + ".",
                     "Use one id in both.");
         }
-        Calls.required("name", resource.name());
-        Calls.required("type", resource.type());
-        Calls.required("domain", resource.domain());
-        Calls.required("category", resource.category());
-        Caller caller = PeerFilter.caller(request);
+        ControllerSupport.required("name", resource.name());
+        ControllerSupport.required("type", resource.type());
+        ControllerSupport.required("domain", resource.domain());
+        ControllerSupport.required("category", resource.category());
+        Caller caller = PeerAuthFilter.caller(request);
         if (caller.isNode() && !isReportOf(caller.id(), resource)) {
             throw new Forbidden(
                     " "
@@ -67,7 +67,7 @@ class ResourcesController {
                             + ": on its own behalf it keeps the reports of its rehearsals alone.",
                     "Let an operator sign it.");
         }
-        return Calls.as(request, () -> api.putResource(resource));
+        return ControllerSupport.as(request, () -> api.putResource(resource));
     }
 
     private static boolean isReportOf(String node, ResourceView resource) {
@@ -78,26 +78,26 @@ class ResourcesController {
     /** What some changes would do. Changes nothing. */
     @Post("/forecast")
     ForecastView forecast(HttpRequest<?> request, @Body Requests.Changes changes) {
-        return Calls.as(request, () -> api.forecast(changes));
+        return ControllerSupport.as(request, () -> api.forecast(changes));
     }
 
     /** Makes some changes, in their order; none when one would be refused. */
     @Post("/changes")
     Saved<List<ResourceView>> change(HttpRequest<?> request, @Body Requests.Changes changes) {
-        return Calls.as(request, () -> api.change(changes));
+        return ControllerSupport.as(request, () -> api.change(changes));
     }
 
     /** When each client was backed up last, and will be next. */
-    @NodesToo("shows an operator what the leader knows")
+    @AllowNodes("shows an operator what the leader knows")
     @Get("/clients")
     List<ClientView> clients(HttpRequest<?> request) {
-        return Calls.as(request, api::clients);
+        return ControllerSupport.as(request, api::clients);
     }
 
     /** Deletes a resource. Refused while others name it. The result is its id. */
     @Delete("/{id}")
     Saved<UUID> delete(HttpRequest<?> request, String id) {
-        UUID named = Calls.uuid("resource", id);
-        return Calls.as(request, () -> api.deleteResource(named));
+        UUID named = ControllerSupport.uuid("resource", id);
+        return ControllerSupport.as(request, () -> api.deleteResource(named));
     }
 }

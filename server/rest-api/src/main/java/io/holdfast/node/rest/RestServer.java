@@ -1,7 +1,7 @@
 package io.holdfast.node.rest;
 
-import io.holdfast.common.Alarms;
-import io.holdfast.common.Listening;
+import io.holdfast.common.BindAddress;
+import io.holdfast.common.SecurityAlarms;
 import io.holdfast.node.api.Apis;
 import io.holdfast.node.api.Audit;
 import io.holdfast.node.api.Caller;
@@ -9,8 +9,8 @@ import io.holdfast.node.api.CoreApi;
 import io.holdfast.node.api.NodeApi;
 import io.holdfast.node.config.NodeConfig;
 import io.holdfast.transport.tls.TlsMaterial;
-import io.holdfast.web.http.Allowance;
-import io.holdfast.web.http.Turns;
+import io.holdfast.web.http.LargeResponseLimiter;
+import io.holdfast.web.http.RequestBodyLimiter;
 import io.micronaut.context.ApplicationContext;
 import io.micronaut.context.exceptions.BeanInstantiationException;
 import io.micronaut.http.HttpMethod;
@@ -76,12 +76,12 @@ public final class RestServer implements AutoCloseable {
             NodeConfig config,
             TlsMaterial tls,
             NodeApi api,
-            Alarms alarms,
+            SecurityAlarms alarms,
             Audit audit,
-            Portals portals)
+            PortalSessions portals)
             throws IOException {
         return start(
-                Listening.host(config.listen().host()),
+                BindAddress.host(config.listen().host()),
                 config.listen().rest(),
                 tls,
                 api,
@@ -97,10 +97,10 @@ public final class RestServer implements AutoCloseable {
             int port,
             TlsMaterial tls,
             CoreApi api,
-            Alarms alarms,
+            SecurityAlarms alarms,
             Audit audit,
             InstantSource clock,
-            Portals portals)
+            PortalSessions portals)
             throws IOException {
         ApplicationContext context =
                 ApplicationContext.builder()
@@ -112,7 +112,7 @@ public final class RestServer implements AutoCloseable {
                                 alarms,
                                 audit,
                                 portals,
-                                new SignatureCheck(tls, clock))
+                                new RequestSignatureCheck(tls, clock))
                         .properties(
                                 Map.ofEntries(
                                         Map.entry(ENABLED, true),
@@ -122,7 +122,7 @@ public final class RestServer implements AutoCloseable {
                                                 "micronaut.server.ssl.port", port == 0 ? -1 : port),
                                         Map.entry(
                                                 "micronaut.server.max-request-size",
-                                                Allowance.LARGEST),
+                                                RequestBodyLimiter.LARGEST),
                                         Map.entry(
                                                 "micronaut.server.netty.max-initial-line-length",
                                                 MAX_LINE_BYTES),
@@ -158,7 +158,7 @@ public final class RestServer implements AutoCloseable {
 
     /** Who is no administrator has few calls answered at once. */
     private static NodeApi inTurns(NodeApi api) {
-        Turns turns = new Turns(TURN);
+        LargeResponseLimiter turns = new LargeResponseLimiter(TURN);
         return Apis.answering(call -> {
             Optional<Caller> person =
                     Caller.current().filter(c -> !c.isNode() && !c.rights().isAdministrator());

@@ -32,14 +32,14 @@ class StatusController {
     /** The cluster as this node sees it. */
     @Get("/api/v1/status")
     StatusView status(HttpRequest<?> request) {
-        return Calls.as(request, api::status);
+        return ControllerSupport.as(request, api::status);
     }
 
     /** Whether this node is well: 200 when it is UP, 503 when it is DOWN. */
-    @NodesToo("its own monitoring")
+    @AllowNodes("its own monitoring")
     @Get(uris = {"/health", "/api/v1/health"})
     HttpResponse<HealthView> health(HttpRequest<?> request) {
-        HealthView health = Calls.as(request, api::health);
+        HealthView health = ControllerSupport.as(request, api::health);
         return HttpResponse.<HealthView>status(
                         health.status().equals("UP")
                                 ? HttpStatus.OK
@@ -48,24 +48,24 @@ class StatusController {
     }
 
     /** This node in numbers, as a monitoring system reads them: the text format of Prometheus. */
-    @NodesToo("its own monitoring")
+    @AllowNodes("its own monitoring")
     @Get("/metrics")
-    @Produces(MetricsText.TYPE)
+    @Produces(PrometheusFormat.TYPE)
     String metrics(HttpRequest<?> request) {
-        return MetricsText.of(Calls.as(request, api::metrics));
+        return PrometheusFormat.of(ControllerSupport.as(request, api::metrics));
     }
 
     /** This node in numbers. */
-    @NodesToo("its own monitoring")
+    @AllowNodes("its own monitoring")
     @Get("/api/v1/metrics")
     MetricsView metricsView(HttpRequest<?> request) {
-        return Calls.as(request, api::metrics);
+        return ControllerSupport.as(request, api::metrics);
     }
 
     /** How an identifier would be dialled now. */
     @Get("/api/v1/resolve")
     IdentifierView resolve(HttpRequest<?> request, @QueryValue String identifier) {
-        return Calls.as(request, () -> api.resolve(identifier));
+        return ControllerSupport.as(request, () -> api.resolve(identifier));
     }
 
     /** This document. */

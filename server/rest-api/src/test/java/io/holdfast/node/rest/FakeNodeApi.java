@@ -45,13 +45,13 @@ import io.holdfast.node.api.StoreForecast;
 import io.holdfast.node.api.SuspendedView;
 import io.holdfast.node.api.SwitchoverView;
 import io.holdfast.node.api.VerificationView;
-import io.holdfast.node.init.AgentIssuer;
+import io.holdfast.node.init.AgentCertIssuer;
 import io.holdfast.standard.FormatException;
 import io.holdfast.standard.Resource;
 import io.holdfast.standard.RevocationResource;
 import io.holdfast.standard.Site;
 import io.holdfast.transport.pki.Pem;
-import io.holdfast.transport.tls.Revocations;
+import io.holdfast.transport.tls.RevocationLookup;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
@@ -323,7 +323,7 @@ public final class FakeNodeApi implements CoreApi, CatalogApi, HistoryApi {
     }
 
     /** Certifies agents; absent: refused. */
-    public volatile AgentIssuer issuer;
+    public volatile AgentCertIssuer issuer;
 
     @Override
     public List<CertificateView> certificates() {
@@ -342,7 +342,9 @@ public final class FakeNodeApi implements CoreApi, CatalogApi, HistoryApi {
                 "certify " + client.name() + " " + agent.site(),
                 Pem.text(
                         issuer.issue(
-                                client.toResource(), Site.ofWord(agent.site()), Revocations.NONE)));
+                                client.toResource(),
+                                Site.ofWord(agent.site()),
+                                RevocationLookup.NONE)));
     }
 
     @Override

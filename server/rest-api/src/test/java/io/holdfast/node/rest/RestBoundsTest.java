@@ -4,8 +4,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.holdfast.node.api.Apis;
 import io.holdfast.transport.auth.TlsIdentity;
-import io.holdfast.web.http.Allowance;
-import io.holdfast.web.http.Turns;
+import io.holdfast.web.http.LargeResponseLimiter;
+import io.holdfast.web.http.RequestBodyLimiter;
 import java.net.URI;
 import java.net.http.HttpClient;
 import java.net.http.HttpRequest;
@@ -38,7 +38,7 @@ class RestBoundsTest {
                                 (_, _, _) -> {},
                                 (_, _) -> {},
                                 InstantSource.system(),
-                                Portals.NONE);
+                                PortalSessions.NONE);
                 HttpClient vera = TlsIdentity.pool(pki.operator("vera", "viewer"));
                 HttpClient ada = TlsIdentity.pool(pki.operator("ada", "administrator"))) {
             String api = "https://127.0.0.1:" + server.port() + "/api/v1/";
@@ -47,9 +47,11 @@ class RestBoundsTest {
                             .header("Content-Type", "application/json")
                             .POST(
                                     HttpRequest.BodyPublishers.ofString(
-                                            "{}" + " ".repeat(Allowance.LARGEST / 2 - 2)))
+                                            "{}" + " ".repeat(RequestBodyLimiter.LARGEST / 2 - 2)))
                             .build();
-            for (int i = 0; i < 2 * Allowance.BYTES_A_MINUTE / Allowance.LARGEST; i++) {
+            for (int i = 0;
+                    i < 2 * RequestBodyLimiter.BYTES_A_MINUTE / RequestBodyLimiter.LARGEST;
+                    i++) {
                 assertThat(send(vera, large).join().statusCode()).isEqualTo(400);
                 assertThat(send(ada, large).join().statusCode()).isEqualTo(400);
             }
@@ -59,9 +61,11 @@ class RestBoundsTest {
 
             HttpRequest status = HttpRequest.newBuilder(URI.create(api + "status")).build();
             List<CompletableFuture<HttpResponse<String>>> asked =
-                    Stream.generate(() -> send(vera, status)).limit(2 * Turns.EACH).toList();
+                    Stream.generate(() -> send(vera, status))
+                            .limit(2 * LargeResponseLimiter.EACH)
+                            .toList();
             try {
-                begun.acquire(Turns.EACH);
+                begun.acquire(LargeResponseLimiter.EACH);
                 assertThat(begun.tryAcquire(500, TimeUnit.MILLISECONDS)).isFalse();
             } finally {
                 go.complete("");

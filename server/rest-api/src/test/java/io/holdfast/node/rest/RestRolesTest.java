@@ -83,9 +83,9 @@ class RestRolesTest {
     }
 
     /** Knows one session, and lets nobody sign in. */
-    private Portals portals() {
+    private PortalSessions portals() {
         Identity owner = new TlsIdentity(pki.operator("olga", "data-owner"));
-        return new Portals() {
+        return new PortalSessions() {
             @Override
             public Optional<Identity> owner(String session) {
                 return Optional.of(owner).filter(_ -> session.equals(SESSION));
@@ -93,7 +93,7 @@ class RestRolesTest {
 
             @Override
             public PortalApi desk(String session) {
-                return Portals.NONE.desk(session);
+                return PortalSessions.NONE.desk(session);
             }
         };
     }

@@ -61,7 +61,7 @@ class SignedRequestTest {
                         (_, _, _) -> {},
                         (_, _) -> {},
                         InstantSource.system(),
-                        Portals.NONE);
+                        PortalSessions.NONE);
         d1 =
                 RestServer.start(
                         "127.0.0.1",
@@ -71,7 +71,7 @@ class SignedRequestTest {
                         (_, _, _) -> {},
                         (_, _) -> {},
                         InstantSource.system(),
-                        Portals.NONE);
+                        PortalSessions.NONE);
     }
 
     @AfterAll
@@ -265,7 +265,7 @@ class SignedRequestTest {
 
     @Test
     void anOldSignatureIsRefusedAndTheClocksAreNamed() throws Exception {
-        Duration tooFar = SignatureCheck.WINDOW.plusMinutes(1);
+        Duration tooFar = RequestSignatureCheck.WINDOW.plusMinutes(1);
         for (Instant time : List.of(now().minus(tooFar), now().plus(tooFar))) {
             assertRefused(
                     send(D1, l1, "POST", EXPIRIES, BODY, signed(ADA, EXPIRIES, BODY, time, id())),

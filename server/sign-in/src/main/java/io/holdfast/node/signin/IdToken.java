@@ -9,7 +9,7 @@ import com.nimbusds.jose.jwk.source.ImmutableJWKSet;
 import com.nimbusds.jose.proc.JWSVerificationKeySelector;
 import com.nimbusds.jwt.JWTClaimsSet;
 import com.nimbusds.jwt.SignedJWT;
-import io.holdfast.node.init.SignOn;
+import io.holdfast.node.init.SsoConfig;
 import io.holdfast.standard.FormatException;
 import java.io.IOException;
 import java.security.Key;
@@ -45,14 +45,19 @@ public record IdToken(String who, String key) {
      * @throws FormatException which never shows the token
      */
     public static IdToken check(
-            String text, String keys, SignOn provider, String nonce, Instant now) {
+            String text, String keys, SsoConfig provider, String nonce, Instant now) {
         JWTClaimsSet claims = validated(text, keys, provider, nonce, now);
         return new IdToken(name(claims, provider), key(claims, provider));
     }
 
     /** The same, but asks UserInfo for the claims that the token lacks (OpenID Connect Core 5.4). */
     static IdToken check(
-            String text, String keys, SignOn provider, String nonce, Instant now, UserInfo userInfo)
+            String text,
+            String keys,
+            SsoConfig provider,
+            String nonce,
+            Instant now,
+            UserInfo userInfo)
             throws IOException {
         JWTClaimsSet token = validated(text, keys, provider, nonce, now);
         boolean hasName =
@@ -87,7 +92,7 @@ public record IdToken(String who, String key) {
     }
 
     /** An address and its verification come from one set of claims, so that neither vouches for another address. */
-    private static String name(JWTClaimsSet claims, SignOn provider) {
+    private static String name(JWTClaimsSet claims, SsoConfig provider) {
         require(
                 claims.getClaim(provider.nameClaim()) instanceof String,
                 "the claim " + provider.nameClaim() + ADVICE);
@@ -104,12 +109,12 @@ public record IdToken(String who, String key) {
                 .map(value -> value.toString().equals("true"));
     }
 
-    private static String key(JWTClaimsSet claims, SignOn provider) {
+    private static String key(JWTClaimsSet claims, SsoConfig provider) {
         return Objects.toString(claims.getClaim(provider.keyClaim()), "");
     }
 
     private static JWTClaimsSet validated(
-            String text, String keys, SignOn provider, String nonce, Instant now) {
+            String text, String keys, SsoConfig provider, String nonce, Instant now) {
         JWTClaimsSet set = signed(text, keys);
         Map<String, Object> claims = set.getClaims();
         require(provider.issuer().equals(set.getIssuer()), "the issuer " + provider.issuer());

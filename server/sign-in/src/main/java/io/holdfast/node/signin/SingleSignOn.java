@@ -14,13 +14,13 @@ import com.nimbusds.oauth2.sdk.pkce.CodeChallengeMethod;
 import com.nimbusds.oauth2.sdk.pkce.CodeVerifier;
 import com.nimbusds.openid.connect.sdk.AuthenticationRequest;
 import com.nimbusds.openid.connect.sdk.Nonce;
-import io.holdfast.node.init.Account;
-import io.holdfast.node.init.Seal;
-import io.holdfast.node.init.SignOn;
+import io.holdfast.node.init.SealingKey;
+import io.holdfast.node.init.SsoConfig;
+import io.holdfast.node.init.UserAccount;
 import io.holdfast.standard.FormatException;
 import io.holdfast.standard.Json;
 import io.holdfast.standard.JsonView;
-import io.holdfast.web.page.Denied;
+import io.holdfast.web.page.SignInDenied;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.net.URI;
@@ -41,23 +41,23 @@ public final class SingleSignOn {
     private static final int FREE_CALLS = 60;
     private static final int LONGEST_BACK = 1_000;
 
-    private final SignIns signIns;
-    private final OpenSessions sessions;
+    private final SignInService signIns;
+    private final SessionManager sessions;
     private final Semaphore calls = new Semaphore(AT_ONCE);
-    private final Tries tries = new Tries(FREE_CALLS);
+    private final FailedAttemptCounter tries = new FailedAttemptCounter(FREE_CALLS);
 
     /** Where the browser goes, and the cookie that it has to come back with. */
-    public record Departure(String address, String trip) {}
+    public record Redirect(String address, String trip) {}
 
     /** Who came back, and to which page. */
-    public record Arrival(SignIns.In in, String back) {}
+    public record Callback(SignInService.SignedIn in, String back) {}
 
     private interface Talk<T> {
-        T with(ProviderLine line, JsonView discovered) throws IOException;
+        T with(OidcHttpClient line, JsonView discovered) throws IOException;
     }
 
     /** That of a node. */
-    public SingleSignOn(SignIns signIns) {
+    public SingleSignOn(SignInService signIns) {
         this.signIns = signIns;
         this.sessions = signIns.sessions;
     }
@@ -66,10 +66,10 @@ public final class SingleSignOn {
     public Optional<String> host() {
         return sessions.register
                 .signOn(signIns.atPortal)
-                .map(provider -> SignOn.address(provider.issuer()).getHost());
+                .map(provider -> SsoConfig.address(provider.issuer()).getHost());
     }
 
-    private SignOn provider() throws Denied {
+    private SsoConfig provider() throws SignInDenied {
         return sessions.register
                 .signOn(signIns.atPortal)
                 .filter(own ->
@@ -78,19 +78,19 @@ public final class SingleSignOn {
                                         .signOn(false)
                                         .filter(own::isSameClient)
                                         .isEmpty())
-                .orElseThrow(() -> new Denied("This cluster has no single sign-on."));
+                .orElseThrow(() -> new SignInDenied("This cluster has no single sign-on."));
     }
 
     /** @param console {@code https://HOST:PORT}, as the browser knows it; the provider checks that */
-    public Departure leave(String console, String back, InetAddress from) throws Denied {
-        SignOn provider = provider();
-        Seal verifier = Seal.random(sessions.notes.random());
+    public Redirect leave(String console, String back, InetAddress from) throws SignInDenied {
+        SsoConfig provider = provider();
+        SealingKey verifier = SealingKey.random(sessions.notes.random());
         URI at =
                 talk(
                         provider,
                         from,
                         (_, discovered) -> request(provider, console, verifier, discovered));
-        return new Departure(
+        return new Redirect(
                 at.toASCIIString(),
                 sessions.notes.write(
                         TRIP + provider.binding(),
@@ -101,12 +101,12 @@ public final class SingleSignOn {
     }
 
     private static URI request(
-            SignOn provider, String console, Seal verifier, JsonView discovered) {
+            SsoConfig provider, String console, SealingKey verifier, JsonView discovered) {
         Scope scope = new Scope("openid", "profile", "email");
         ClientID client = new ClientID(provider.client());
-        URI redirect = URI.create(console + SignOn.WAY_BACK);
+        URI redirect = URI.create(console + SsoConfig.WAY_BACK);
         return new AuthenticationRequest.Builder(ResponseType.CODE, scope, client, redirect)
-                .endpointURI(SignOn.address(discovered.string("authorization_endpoint")))
+                .endpointURI(SsoConfig.address(discovered.string("authorization_endpoint")))
                 .state(new State(verifier.mark("state")))
                 .nonce(new Nonce(verifier.mark("nonce")))
                 .codeChallenge(new CodeVerifier(verifier.print()), CodeChallengeMethod.S256)
@@ -115,19 +115,20 @@ public final class SingleSignOn {
     }
 
     /** Judges what a browser brings back. */
-    public Arrival arrive(String trip, String state, String code, InetAddress from) throws Denied {
-        Optional<Account> account = Optional.empty();
+    public Callback arrive(String trip, String state, String code, InetAddress from)
+            throws SignInDenied {
+        Optional<UserAccount> account = Optional.empty();
         try {
-            SignOn provider = provider();
-            Notes.Note note =
+            SsoConfig provider = provider();
+            BrowserTokenSealer.Note note =
                     sessions.notes
                             .read(TRIP + provider.binding(), trip)
                             .filter(n -> verifier(n).mark("state").equals(state))
                             .orElseThrow(() ->
-                                    new Denied(
+                                    new SignInDenied(
                                             "That sign-in took too long, or was begun in another browser. Try again."));
             if (code.isBlank()) {
-                throw new Denied("The provider has not let you in.");
+                throw new SignInDenied("The provider has not let you in.");
             }
             IdToken token =
                     talk(
@@ -139,33 +140,33 @@ public final class SingleSignOn {
                             .filter(a ->
                                     isOf(a, token, provider) && a.isOwner() == signIns.atPortal)
                             .findFirst();
-            Account own =
+            UserAccount own =
                     account.orElseThrow(() ->
-                            new Denied(
+                            new SignInDenied(
                                     "The provider knows you as "
                                             + token.who()
                                             + ", who is no user here. Ask an administrator to add you."));
-            Seal opener =
+            SealingKey opener =
                     provider.opener(own, token.key(), sessions.nodesKey)
                             .orElseThrow(() ->
-                                    new Denied(
+                                    new SignInDenied(
                                             "Your account was made for another provider, or that has not sent its key. Ask for: holdfast user set "
                                                     + own.name()
                                                     + " --sso WHO"));
-            tries.forget(Throttle.source(from));
-            return new Arrival(
+            tries.forget(SignInThrottle.source(from));
+            return new Callback(
                     signIns.admit(own, opener, "single sign-on as " + token.who()), note.word(2));
-        } catch (Denied e) {
+        } catch (SignInDenied e) {
             throw signIns.refused(account, e);
         }
     }
 
-    private static Seal verifier(Notes.Note trip) {
-        return Seal.parse(trip.word(0)).orElseThrow();
+    private static SealingKey verifier(BrowserTokenSealer.Note trip) {
+        return SealingKey.parse(trip.word(0)).orElseThrow();
     }
 
-    private static boolean isOf(Account account, IdToken token, SignOn provider) {
-        String who = account.field(Account.DETAIL);
+    private static boolean isOf(UserAccount account, IdToken token, SsoConfig provider) {
+        String who = account.field(UserAccount.DETAIL);
         return account.way().needsProvider()
                 && (provider.ignoresCase()
                         ? Ascii.equalsIgnoreCase(who, token.who())
@@ -173,14 +174,18 @@ public final class SingleSignOn {
     }
 
     private IdToken redeem(
-            SignOn provider, Notes.Note trip, String code, ProviderLine line, JsonView discovered)
+            SsoConfig provider,
+            BrowserTokenSealer.Note trip,
+            String code,
+            OidcHttpClient line,
+            JsonView discovered)
             throws IOException {
-        URI endpoint = SignOn.address(discovered.string("token_endpoint"));
+        URI endpoint = SsoConfig.address(discovered.string("token_endpoint"));
         ClientID client = new ClientID(provider.client());
         var grant =
                 new AuthorizationCodeGrant(
                         new AuthorizationCode(code),
-                        URI.create(trip.word(1) + SignOn.WAY_BACK),
+                        URI.create(trip.word(1) + SsoConfig.WAY_BACK),
                         new CodeVerifier(trip.word(0)));
         TokenRequest request =
                 provider.openSecret(sessions.nodesKey)
@@ -205,13 +210,13 @@ public final class SingleSignOn {
     }
 
     /** Strangers can cause this, so it is bounded: for each of them, and for all. */
-    private <T> T talk(SignOn provider, InetAddress from, Talk<T> talk) throws Denied {
-        var _ = tries.begin(Throttle.source(from), sessions.notes.clock().instant());
+    private <T> T talk(SsoConfig provider, InetAddress from, Talk<T> talk) throws SignInDenied {
+        var _ = tries.begin(SignInThrottle.source(from), sessions.notes.clock().instant());
         if (!calls.tryAcquire()) {
-            throw new Denied(
+            throw new SignInDenied(
                     "Too many wait for the provider. Try again, or sign in with a password.", true);
         }
-        try (ProviderLine line = new ProviderLine(provider)) {
+        try (OidcHttpClient line = new OidcHttpClient(provider)) {
             JsonView discovered =
                     Json.parse(
                                     line.get(
@@ -228,7 +233,7 @@ public final class SingleSignOn {
                     e instanceof FormatException wrong
                             ? "its answer lacks " + wrong.expected()
                             : e.getMessage();
-            throw new Denied(
+            throw new SignInDenied(
                     "Single sign-on at "
                             + provider.issuer()
                             + " has failed: "

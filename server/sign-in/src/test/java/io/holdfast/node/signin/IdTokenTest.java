@@ -3,7 +3,7 @@ package io.holdfast.node.signin;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import io.holdfast.node.init.SignOn;
+import io.holdfast.node.init.SsoConfig;
 import io.holdfast.standard.FormatException;
 import java.time.InstantSource;
 import java.util.HashMap;
@@ -17,7 +17,8 @@ class IdTokenTest {
     @Test
     void onlyTheProvidersWordForThisSignInCounts() throws Exception {
         try (MockProvider mock = new MockProvider()) {
-            SignOn provider = new SignOn(mock.issuer, MockProvider.CLIENT, "", "email", "hf", "");
+            SsoConfig provider =
+                    new SsoConfig(mock.issuer, MockProvider.CLIENT, "", "email", "hf", "");
             Function<String, IdToken> check =
                     text ->
                             IdToken.check(
@@ -72,7 +73,8 @@ class IdTokenTest {
     private static IdToken signIn(
             MockProvider mock, String nameClaim, Map<String, Object> claims, String userInfo)
             throws Exception {
-        SignOn provider = new SignOn(mock.issuer, MockProvider.CLIENT, "", nameClaim, "hf", "");
+        SsoConfig provider =
+                new SsoConfig(mock.issuer, MockProvider.CLIENT, "", nameClaim, "hf", "");
         return IdToken.check(
                 mock.token("n", claims),
                 mock.keys(),

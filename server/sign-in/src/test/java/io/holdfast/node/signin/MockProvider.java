@@ -17,7 +17,7 @@ import com.sun.net.httpserver.HttpsConfigurator;
 import com.sun.net.httpserver.HttpsServer;
 import io.holdfast.standard.Json;
 import io.holdfast.transport.auth.CertificateAuthority;
-import io.holdfast.transport.pki.Credentials;
+import io.holdfast.transport.pki.MemberCredentials;
 import io.holdfast.transport.pki.Pem;
 import io.holdfast.transport.tls.PeerIdentity;
 import io.holdfast.transport.tls.TlsMaterial;
@@ -58,7 +58,7 @@ public final class MockProvider implements AutoCloseable {
 
     public MockProvider() throws Exception {
         Duration day = Duration.ofDays(1);
-        Credentials own =
+        MemberCredentials own =
                 CertificateAuthority.createRoot(
                                 UUID.randomUUID(), day, InstantSource.system(), new SecureRandom())
                         .createIssuing("members", day)

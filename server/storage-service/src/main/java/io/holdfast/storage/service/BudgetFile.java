@@ -2,7 +2,7 @@ package io.holdfast.storage.service;
 
 import com.google.common.primitives.Longs;
 import io.holdfast.common.DurableFile;
-import io.holdfast.storage.service.ClientBudget.Resource;
+import io.holdfast.storage.service.ClientBudget.Kind;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
@@ -17,7 +17,7 @@ import org.slf4j.LoggerFactory;
 
 /**
  * The file {@code data/sent}, which carries budgets and quotas over a restart. A line has a kind, an id, and numbers: {@code job}
- * for what a job has sent, and any other kind for one of a client's {@link DailyCounts}. No backup waits for the file, and a storage
+ * for what a job has sent, and any other kind for one of a client's {@link SlidingDailySum}. No backup waits for the file, and a storage
  * works without it; so a crash loses what came after the last {@link #save}. Thread-safe.
  */
 final class BudgetFile {
@@ -26,17 +26,14 @@ final class BudgetFile {
 
     /** Lines of other kinds are a later release's. */
     private static final Set<String> COUNTS =
-            Set.of(
-                    ClientBudget.SENT,
-                    Resource.STORED_BYTES.label(),
-                    Resource.INDEX_ENTRIES.label());
+            Set.of(ClientBudget.SENT, Kind.STORED_BYTES.label(), Kind.INDEX_ENTRIES.label());
 
     private final Path file;
-    private final Sessions sessions;
+    private final SessionRegistry sessions;
     private String saved = "";
     private boolean fails;
 
-    BudgetFile(Path file, Sessions sessions) {
+    BudgetFile(Path file, SessionRegistry sessions) {
         this.file = file;
         this.sessions = sessions;
     }

@@ -2,8 +2,8 @@ package io.holdfast.storage.service;
 
 import com.google.common.collect.Maps;
 import io.holdfast.agent.proto.v1.ErrorDetail;
-import io.holdfast.chunk.Mender;
-import io.holdfast.transport.wire.Errors;
+import io.holdfast.chunk.FrameRepairer;
+import io.holdfast.transport.wire.RpcErrors;
 import java.io.IOException;
 import java.util.EnumMap;
 import java.util.HashMap;
@@ -14,16 +14,16 @@ import java.util.concurrent.locks.Lock;
 import java.util.concurrent.locks.ReentrantLock;
 
 /**
- * What one client may take of a storage, in all its sessions: a quarter of each {@link Resource}, and space by the rule of
+ * What one client may take of a storage, in all its sessions: a quarter of each {@link Kind}, and space by the rule of
  * {@link FreeSpace}. Nodes and storages have a budget, too, which ends only where the storage's own limit does. See ADR 35.
  *
  * <p>Call {@link #tryAcquire} before a resource is used, or {@link #charge} where the amount is known only afterwards, and
- * {@link #release} when the use ends. Space is not released, but forgotten after {@value DailyCounts#DAYS} days; server time comes
+ * {@link #release} when the use ends. Space is not released, but forgotten after {@value SlidingDailySum#DAYS} days; server time comes
  * back by itself. Thread-safe.
  */
-public final class ClientBudget implements Mender.Budget {
+public final class ClientBudget implements FrameRepairer.Budget {
     /** What is budgeted. */
-    public enum Resource {
+    public enum Kind {
         /** Bytes sent to be stored, new or not. */
         STORED_BYTES("space"),
         /** Frames sent to be stored, new or not. */
@@ -42,7 +42,7 @@ public final class ClientBudget implements Mender.Budget {
 
         private final String words;
 
-        Resource(String words) {
+        Kind(String words) {
             this.words = words;
         }
 
@@ -70,11 +70,11 @@ public final class ClientBudget implements Mender.Budget {
 
     private final ClientBudgets all;
     private final boolean client;
-    private final Map<Resource, Long> used = new EnumMap<>(Resource.class);
+    private final Map<Kind, Long> used = new EnumMap<>(Kind.class);
     private final Map<Exclusive, Lock> locks = new EnumMap<>(Exclusive.class);
 
     /** All bytes sent, under {@link #SENT}; and under the label of a space, what was taken of its last tenth. */
-    private final Map<String, DailyCounts> history = new HashMap<>();
+    private final Map<String, SlidingDailySum> history = new HashMap<>();
 
     private long timeRefilledAt;
     private long nextAlarmAt;
@@ -91,15 +91,15 @@ public final class ClientBudget implements Mender.Budget {
     }
 
     /** Whether {@link #tryAcquire} would succeed as far as this budget goes. Takes nothing, and counts no refusal. */
-    public boolean allows(Resource resource, long amount) {
+    public boolean allows(Kind resource, long amount) {
         if (resource.isSpace()) {
-            return all.space(resource).admits(amount, sum(resource.label(), DailyCounts.DAYS));
+            return all.space(resource).admits(amount, sum(resource.label(), SlidingDailySum.DAYS));
         }
         return used(resource) + amount <= limit(resource);
     }
 
     /** Takes an amount, unless that exceeds this budget or the storage's own limit. A refusal counts in the metric. */
-    public boolean tryAcquire(Resource resource, long amount) {
+    public boolean tryAcquire(Kind resource, long amount) {
         boolean acquired =
                 resource.isSpace()
                         ? tryTake(resource, all.space(resource), amount)
@@ -110,16 +110,16 @@ public final class ClientBudget implements Mender.Budget {
         return acquired;
     }
 
-    private synchronized boolean tryTake(Resource resource, FreeSpace space, long amount) {
-        if (!space.admits(amount, sum(resource.label(), DailyCounts.DAYS))) {
+    private synchronized boolean tryTake(Kind resource, FreeSpace space, long amount) {
+        if (!space.admits(amount, sum(resource.label(), SlidingDailySum.DAYS))) {
             return false;
         }
         add(resource.label(), space.inLastTenth(amount));
-        add(SENT, resource == Resource.STORED_BYTES ? amount : 0);
+        add(SENT, resource == Kind.STORED_BYTES ? amount : 0);
         return true;
     }
 
-    private synchronized boolean tryHold(Resource resource, long amount) {
+    private synchronized boolean tryHold(Kind resource, long amount) {
         if (!allows(resource, amount) || !all.tryAdd(resource, amount, client)) {
             return false;
         }
@@ -128,12 +128,12 @@ public final class ClientBudget implements Mender.Budget {
     }
 
     /** As {@link #tryAcquire}. @throws StatusRuntimeException FULL for space, else UNAVAILABLE */
-    void acquire(Resource resource, long amount) {
+    void acquire(Kind resource, long amount) {
         if (!tryAcquire(resource, amount)) {
             throw resource.isSpace()
-                    ? Errors.status(
+                    ? RpcErrors.status(
                             ErrorDetail.Code.FULL, refusal(resource), "See: holdfast status", null)
-                    : Errors.status(
+                    : RpcErrors.status(
                             ErrorDetail.Code.UNAVAILABLE,
                             refusal(resource),
                             "Try again when other jobs have ended",
@@ -142,7 +142,7 @@ public final class ClientBudget implements Mender.Budget {
     }
 
     /** The one sentence of every refusal. */
-    String refusal(Resource resource) {
+    String refusal(Kind resource) {
         String rule =
                 switch (resource) {
                     case STORED_BYTES ->
@@ -163,31 +163,28 @@ public final class ClientBudget implements Mender.Budget {
     }
 
     /** Takes an amount that is in use already, also beyond the budget. Not for space. */
-    synchronized void charge(Resource resource, long amount) {
+    synchronized void charge(Kind resource, long amount) {
         long now = used(resource) + amount;
         // Without a bound on the debt, an hour of parallel calls would throttle a client for days.
         used.put(
                 resource,
-                resource == Resource.SERVER_TIME
-                        ? Math.clamp(now, 0, limit(resource) / 5 * 6)
-                        : now);
+                resource == Kind.SERVER_TIME ? Math.clamp(now, 0, limit(resource) / 5 * 6) : now);
         all.add(resource, amount, client);
     }
 
     /** Gives back what was acquired or charged. Not for space. */
-    void release(Resource resource, long amount) {
+    void release(Kind resource, long amount) {
         charge(resource, -amount);
     }
 
     /** Takes the index entries and the bytes of some frames. */
     @Override
     public boolean tryStore(int frames, long bytes) {
-        return tryAcquire(Resource.INDEX_ENTRIES, frames)
-                && tryAcquire(Resource.STORED_BYTES, bytes);
+        return tryAcquire(Kind.INDEX_ENTRIES, frames) && tryAcquire(Kind.STORED_BYTES, bytes);
     }
 
-    synchronized long used(Resource resource) {
-        if (resource == Resource.SERVER_TIME) {
+    synchronized long used(Kind resource) {
+        if (resource == Kind.SERVER_TIME) {
             long now = all.now();
             long refill = (now - timeRefilledAt) / all.limits.clients();
             used.computeIfPresent(resource, (_, nanos) -> Math.max(0, nanos - refill));
@@ -196,7 +193,7 @@ public final class ClientBudget implements Mender.Budget {
         return used.getOrDefault(resource, 0L);
     }
 
-    long limit(Resource resource) {
+    long limit(Kind resource) {
         return client ? all.limits.perClient(resource) : all.limits.total(resource);
     }
 
@@ -231,24 +228,25 @@ public final class ClientBudget implements Mender.Budget {
     }
 
     private synchronized long sum(String name, int days) {
-        DailyCounts counts = history.get(name);
+        SlidingDailySum counts = history.get(name);
         return counts == null ? 0 : counts.sum(all.now(), days);
     }
 
     private void add(String name, long amount) {
         if (amount > 0) {
-            history.computeIfAbsent(name, _ -> new DailyCounts(all.now())).add(all.now(), amount);
+            history.computeIfAbsent(name, _ -> new SlidingDailySum(all.now()))
+                    .add(all.now(), amount);
         }
     }
 
     /** The counts that outlive a restart, by name. */
     synchronized Map<String, long[]> saved() {
-        history.values().removeIf(counts -> counts.sum(all.now(), DailyCounts.DAYS) == 0);
-        return Map.copyOf(Maps.transformValues(history, DailyCounts::saved));
+        history.values().removeIf(counts -> counts.sum(all.now(), SlidingDailySum.DAYS) == 0);
+        return Map.copyOf(Maps.transformValues(history, SlidingDailySum::saved));
     }
 
     /** Takes in one of the {@link #saved} counts. */
     synchronized void restore(String name, long[] saved) {
-        history.put(name, new DailyCounts(all.now(), saved));
+        history.put(name, new SlidingDailySum(all.now(), saved));
     }
 }

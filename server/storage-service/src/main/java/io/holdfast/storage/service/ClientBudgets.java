@@ -1,7 +1,7 @@
 package io.holdfast.storage.service;
 
 import com.google.common.collect.Maps;
-import io.holdfast.storage.service.ClientBudget.Resource;
+import io.holdfast.storage.service.ClientBudget.Kind;
 import io.holdfast.transport.tls.PeerIdentity;
 import java.time.Instant;
 import java.time.temporal.ChronoUnit;
@@ -35,7 +35,7 @@ public final class ClientBudgets {
     private record Refusal(long at, long freeBytes) {}
 
     final StorageLimits limits;
-    private final Function<Resource, FreeSpace> spaces;
+    private final Function<Kind, FreeSpace> spaces;
     private final LongSupplier nanoClock;
 
     /** From that clock to nanoseconds since 1970, which mean the same to the next process. */
@@ -43,16 +43,16 @@ public final class ClientBudgets {
 
     private final Map<String, ClientBudget> clients = new ConcurrentHashMap<>();
     private final Map<PeerIdentity, ClientBudget> nodes = new ConcurrentHashMap<>();
-    private final Map<Resource, Long> held = new EnumMap<>(Resource.class);
-    private final Map<Resource, Long> refusals = new EnumMap<>(Resource.class);
+    private final Map<Kind, Long> held = new EnumMap<>(Kind.class);
+    private final Map<Kind, Long> refusals = new EnumMap<>(Kind.class);
     private long clientSessions;
     private volatile @Nullable List<Sender> most;
     private volatile @Nullable Refusal lastRefusal;
 
-    /** @param spaces at any time, what is free of {@link Resource#STORED_BYTES} and {@link Resource#INDEX_ENTRIES} */
+    /** @param spaces at any time, what is free of {@link Kind#STORED_BYTES} and {@link Kind#INDEX_ENTRIES} */
     public ClientBudgets(
             StorageLimits limits,
-            Function<Resource, FreeSpace> spaces,
+            Function<Kind, FreeSpace> spaces,
             LongSupplier nanoClock,
             Instant now) {
         this.limits = limits;
@@ -80,12 +80,12 @@ public final class ClientBudgets {
         return nanoClock.getAsLong() + offset;
     }
 
-    FreeSpace space(Resource resource) {
+    FreeSpace space(Kind resource) {
         return spaces.apply(resource);
     }
 
     /** Adds to the total of a resource, unless that exceeds the storage's limit. */
-    synchronized boolean tryAdd(Resource resource, long amount, boolean client) {
+    synchronized boolean tryAdd(Kind resource, long amount, boolean client) {
         if (held.getOrDefault(resource, 0L) + amount > limits.total(resource)) {
             return false;
         }
@@ -93,10 +93,10 @@ public final class ClientBudgets {
         return true;
     }
 
-    synchronized void add(Resource resource, long amount, boolean client) {
+    synchronized void add(Kind resource, long amount, boolean client) {
         // Time is not held, so it has no total.
-        held.merge(resource, resource == Resource.SERVER_TIME ? 0 : amount, Long::sum);
-        clientSessions += resource == Resource.SESSIONS && client ? amount : 0;
+        held.merge(resource, resource == Kind.SERVER_TIME ? 0 : amount, Long::sum);
+        clientSessions += resource == Kind.SESSIONS && client ? amount : 0;
     }
 
     /** The open sessions of all clients. */
@@ -104,14 +104,13 @@ public final class ClientBudgets {
         return clientSessions;
     }
 
-    synchronized void countRefusal(Resource resource) {
+    synchronized void countRefusal(Kind resource) {
         refusals.merge(resource, 1L, Long::sum);
     }
 
     /** How often a budget was exceeded since the process began, for each resource. */
-    public synchronized Map<Resource, Long> refusals() {
-        return Maps.toMap(
-                List.of(Resource.values()), resource -> refusals.getOrDefault(resource, 0L));
+    public synchronized Map<Kind, Long> refusals() {
+        return Maps.toMap(List.of(Kind.values()), resource -> refusals.getOrDefault(resource, 0L));
     }
 
     /** Notes that a backup was refused for want of space while the disk had so much free. */
@@ -149,7 +148,7 @@ public final class ClientBudgets {
     }
 
     private static Sender sender(String client, ClientBudget budget) {
-        return new Sender(client, budget.sent(DailyCounts.DAYS), budget.sent(LATELY_DAYS));
+        return new Sender(client, budget.sent(SlidingDailySum.DAYS), budget.sent(LATELY_DAYS));
     }
 
     /** Who has sent most lately, and then those who have within two weeks: an honest first backup must not hide a flood. */

@@ -5,12 +5,12 @@ import io.holdfast.chunk.ChunkStore;
 
 /**
  * What is free of a disk, in bytes, or of an index, in entries; and the one rule for it: <b>in the last tenth, a client may take
- * half of what is free</b>. That is, it must leave more than it has taken of that tenth within {@value DailyCounts#DAYS} days. See ADR 35.
+ * half of what is free</b>. That is, it must leave more than it has taken of that tenth within {@value SlidingDailySum#DAYS} days. See ADR 35.
  */
 public record FreeSpace(long free, long total) {
     /** A store's disk, without the reserve of its node, or its index. */
-    public static FreeSpace of(ChunkStore.Usage usage, ClientBudget.Resource resource) {
-        return resource == ClientBudget.Resource.STORED_BYTES
+    public static FreeSpace of(ChunkStore.Usage usage, ClientBudget.Kind resource) {
+        return resource == ClientBudget.Kind.STORED_BYTES
                 ? new FreeSpace(usage.clientBytes(), usage.diskBytes())
                 : ofIndex(usage.frames(), usage.freeFrames());
     }

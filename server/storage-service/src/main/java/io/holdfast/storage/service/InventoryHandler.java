@@ -4,8 +4,8 @@ import io.grpc.stub.ServerCallStreamObserver;
 import io.holdfast.agent.proto.v1.InventoryEntry;
 import io.holdfast.chunk.ChunkStore;
 import io.holdfast.chunk.LogPosition;
-import io.holdfast.transport.wire.Errors;
-import io.holdfast.transport.wire.Wire;
+import io.holdfast.transport.wire.RpcErrors;
+import io.holdfast.transport.wire.WireCodec;
 import java.io.IOException;
 import java.util.ArrayDeque;
 
@@ -15,7 +15,7 @@ final class InventoryHandler {
 
     private final ChunkStore store;
     private final ServerCallStreamObserver<InventoryEntry> replies;
-    private final ArrayDeque<ChunkStore.Tailed> batch = new ArrayDeque<>();
+    private final ArrayDeque<ChunkStore.TailEntry> batch = new ArrayDeque<>();
     private LogPosition position;
     private boolean ended;
 
@@ -35,7 +35,7 @@ final class InventoryHandler {
                 if (batch.isEmpty()) {
                     batch.addAll(store.tail(position, BATCH));
                 }
-                ChunkStore.Tailed next = batch.poll();
+                ChunkStore.TailEntry next = batch.poll();
                 if (next == null) {
                     ended = true;
                     replies.onCompleted();
@@ -44,7 +44,7 @@ final class InventoryHandler {
                 position = next.after();
                 replies.onNext(
                         InventoryEntry.newBuilder()
-                                .setId(Wire.bytes(next.id()))
+                                .setId(WireCodec.bytes(next.id()))
                                 .setKind(next.kind().code())
                                 .setFrameBytes(next.frameBytes())
                                 .setAfterPack(position.pack())
@@ -54,7 +54,7 @@ final class InventoryHandler {
             }
         } catch (IOException | RuntimeException e) {
             ended = true;
-            replies.onError(Errors.fromHandler(e));
+            replies.onError(RpcErrors.fromHandler(e));
         }
     }
 }

@@ -7,14 +7,14 @@ import io.holdfast.agent.proto.v1.ErrorDetail;
 import io.holdfast.agent.proto.v1.ProveShareReply;
 import io.holdfast.agent.proto.v1.ProveShareRequest;
 import io.holdfast.chunk.ChunkId;
-import io.holdfast.chunk.ClosureProof;
-import io.holdfast.chunk.ShareProof;
+import io.holdfast.chunk.CompletenessProof;
+import io.holdfast.chunk.PoolShareProof;
 import io.holdfast.standard.PoolMap;
-import io.holdfast.storage.client.Answers;
+import io.holdfast.storage.client.PoolResponses;
 import io.holdfast.storage.client.PoolSession;
-import io.holdfast.transport.wire.Errors;
 import io.holdfast.transport.wire.RemoteException;
-import io.holdfast.transport.wire.Wire;
+import io.holdfast.transport.wire.RpcErrors;
+import io.holdfast.transport.wire.WireCodec;
 import java.io.IOException;
 import java.io.InterruptedIOException;
 import java.util.ArrayList;
@@ -43,7 +43,7 @@ final class PoolCommit {
     }
 
     private final String self;
-    private final PoolSeat seat;
+    private final PoolAssignment seat;
     private final CommitPieceRequest request;
     private final Own own;
     private final List<String> members;
@@ -52,8 +52,8 @@ final class PoolCommit {
 
     PoolCommit(
             String self,
-            PoolSeat seat,
-            Sessions.Session session,
+            PoolAssignment seat,
+            SessionRegistry.Session session,
             CommitPieceRequest request,
             Own own) {
         List<String> all = PoolMap.parse(session.ticket.getPool()).nodes();
@@ -71,7 +71,7 @@ final class PoolCommit {
                         .setPool(session.ticket.getPool())
                         .addAllAbsent(all.stream().filter(node -> !members.contains(node)).toList())
                         .setFrame(request.getFrame())
-                        .setSalt(Wire.bytes(UUID.randomUUID()))
+                        .setSalt(WireCodec.bytes(UUID.randomUUID()))
                         .build();
     }
 
@@ -86,30 +86,32 @@ final class PoolCommit {
             var _ = ask(question.toBuilder().setKeep(true).build());
         }
         return CommitPieceReply.newBuilder()
-                .setMissing(Wire.bytes(missing))
+                .setMissing(WireCodec.bytes(missing))
                 .addAllSilent(silent)
                 .build();
     }
 
     private List<ChunkId> prove() throws IOException {
-        List<ShareProof.Answer> answers = answers(question);
-        List<ChunkId> missing = ShareProof.missing(answers);
-        BitSet differing = ShareProof.differing(answers);
+        List<PoolShareProof.Answer> answers = answers(question);
+        List<ChunkId> missing = PoolShareProof.missing(answers);
+        BitSet differing = PoolShareProof.differing(answers);
         if (!silent.isEmpty() || !missing.isEmpty() || differing.isEmpty()) {
             return missing;
         }
         answers =
                 answers(
                         question.toBuilder()
-                                .setTell(Wire.bytes(differing, ShareProof.BUCKETS))
+                                .setTell(WireCodec.bytes(differing, PoolShareProof.BUCKETS))
                                 .build());
-        missing = ShareProof.missing(answers);
-        if (!silent.isEmpty() || !missing.isEmpty() || ShareProof.differing(answers).isEmpty()) {
+        missing = PoolShareProof.missing(answers);
+        if (!silent.isEmpty()
+                || !missing.isEmpty()
+                || PoolShareProof.differing(answers).isEmpty()) {
             return missing;
         }
-        missing = ShareProof.unshared(answers);
+        missing = PoolShareProof.unshared(answers);
         if (missing.isEmpty()) {
-            throw Errors.status(
+            throw RpcErrors.status(
                     ErrorDetail.Code.UNAVAILABLE,
                     "The members of the pool are still being given the piece's manifest",
                     "Ask again later",
@@ -118,19 +120,19 @@ final class PoolCommit {
         return missing;
     }
 
-    private List<ShareProof.Answer> answers(ProveShareRequest asked) throws IOException {
-        List<ShareProof.Answer> answers = new ArrayList<>();
+    private List<PoolShareProof.Answer> answers(ProveShareRequest asked) throws IOException {
+        List<PoolShareProof.Answer> answers = new ArrayList<>();
         for (ProveShareReply reply : ask(asked)) {
-            if (reply.getDigestsCount() != ShareProof.BUCKETS) {
+            if (reply.getDigestsCount() != PoolShareProof.BUCKETS) {
                 throw new IOException(
                         "A member's proof has " + reply.getDigestsCount() + " digests");
             }
             answers.add(
-                    new ShareProof.Answer(
-                            Wire.chunkIds(reply.getMissing(), ClosureProof.MAX_MISSING),
+                    new PoolShareProof.Answer(
+                            WireCodec.chunkIds(reply.getMissing(), CompletenessProof.MAX_MISSING),
                             reply.getDigestsList(),
                             reply.getNodes(),
-                            Wire.chunkIds(reply.getTold(), ShareProof.MAX_TOLD)));
+                            WireCodec.chunkIds(reply.getTold(), PoolShareProof.MAX_TOLD)));
         }
         return answers;
     }
@@ -138,18 +140,18 @@ final class PoolCommit {
     /** Asks the others while it answers itself; notes who is silent. */
     private List<ProveShareReply> ask(ProveShareRequest asked) throws IOException {
         List<String> others = members.stream().filter(node -> !node.equals(self)).toList();
-        FutureTask<Answers<ProveShareReply>> theirs =
+        FutureTask<PoolResponses<ProveShareReply>> theirs =
                 new FutureTask<>(
                         Context.current()
                                 .wrap(() ->
-                                        Answers.of(
+                                        PoolResponses.of(
                                                 others,
-                                                Answers.PATIENT,
+                                                PoolResponses.PATIENT,
                                                 node -> ask(node, asked))));
         Thread.ofVirtual().name("pool-commit").start(theirs);
         List<ProveShareReply> replies = new ArrayList<>(List.of(own.answer(asked)));
         try {
-            Answers<ProveShareReply> answers = theirs.get();
+            PoolResponses<ProveShareReply> answers = theirs.get();
             answers.failed().forEach(this::failed);
             replies.addAll(answers.given().values());
             return replies;
@@ -177,7 +179,7 @@ final class PoolCommit {
     private void failed(String node, RemoteException why) {
         log.warn("Storage {} has not done its part of a commit: {}", node, why.getMessage());
         if (why instanceof RemoteException.Refused refused && !PoolSession.isGone(why)) {
-            throw Errors.status(
+            throw RpcErrors.status(
                     refused.code(),
                     "Storage " + node + " of the pool has refused the piece: " + refused.code(),
                     "The log of node " + self + " says more",

@@ -1,11 +1,11 @@
 package io.holdfast.storage.service;
 
-import io.holdfast.storage.service.ClientBudget.Resource;
+import io.holdfast.storage.service.ClientBudget.Kind;
 import java.time.Duration;
 import java.util.concurrent.TimeUnit;
 
 /**
- * How much a storage has of each {@link Resource}.
+ * How much a storage has of each {@link Kind}.
  *
  * @param sessions open sessions; one more is answered UNAVAILABLE
  * @param sessionIdle after which an unused session is closed and its pins go
@@ -53,7 +53,7 @@ public record StorageLimits(
                 clients);
     }
 
-    long total(Resource resource) {
+    long total(Kind resource) {
         return switch (resource) {
             case SESSIONS -> sessions;
             case WRITE_STREAMS -> putStreams;
@@ -67,7 +67,7 @@ public record StorageLimits(
         };
     }
 
-    long perClient(Resource resource) {
+    long perClient(Kind resource) {
         return Math.max(1, total(resource) / clients);
     }
 }

@@ -37,22 +37,22 @@ import io.holdfast.chunk.ChunkId;
 import io.holdfast.chunk.ChunkStore;
 import io.holdfast.chunk.LogPosition;
 import io.holdfast.chunk.StoreException;
-import io.holdfast.common.Alarms;
+import io.holdfast.common.SecurityAlarms;
 import io.holdfast.standard.Endpoint;
 import io.holdfast.standard.FormatException;
 import io.holdfast.standard.Identifier;
 import io.holdfast.storage.client.BufferPool;
-import io.holdfast.storage.client.PutFrames;
+import io.holdfast.storage.client.PooledPutRequest;
 import io.holdfast.storage.client.StorageClient;
 import io.holdfast.storage.service.ClientBudget.Exclusive;
-import io.holdfast.storage.service.ClientBudget.Resource;
-import io.holdfast.transport.auth.ContextCheck;
-import io.holdfast.transport.auth.Tickets;
+import io.holdfast.storage.service.ClientBudget.Kind;
+import io.holdfast.transport.auth.JobTickets;
+import io.holdfast.transport.auth.RequestContextCheck;
 import io.holdfast.transport.epoch.EpochGuard;
 import io.holdfast.transport.tls.PeerIdentity;
 import io.holdfast.transport.tls.TlsMaterial;
-import io.holdfast.transport.wire.Errors;
-import io.holdfast.transport.wire.Wire;
+import io.holdfast.transport.wire.RpcErrors;
+import io.holdfast.transport.wire.WireCodec;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Instant;
@@ -78,7 +78,7 @@ import java.util.function.Supplier;
  * <table>
  * <caption>Who may do what, and in which epoch</caption>
  * <tr><th>call</th><th>roles</th><th>a lower epoch</th></tr>
- * <tr><td>OpenSession BACKUP, RESTORE</td><td>agent with a {@linkplain Tickets ticket}</td>
+ * <tr><td>OpenSession BACKUP, RESTORE</td><td>agent with a {@linkplain JobTickets ticket}</td>
  * <td>refused</td></tr>
  * <tr><td>OpenSession REPLICATE</td><td>node, storage</td><td>refused</td></tr>
  * <tr><td>Have, Put, Read, CloseSession</td><td>owner of the session</td><td>served: harmless</td>
@@ -90,7 +90,7 @@ import java.util.function.Supplier;
  * <tr><td>ProveShare</td><td>storage of the same pool</td><td>served; refused when it is to keep</td></tr>
  * </table>
  *
- * Whose higher epoch is obeyed: {@link ContextCheck}. What each client may take: {@link ClientBudget}.
+ * Whose higher epoch is obeyed: {@link RequestContextCheck}. What each client may take: {@link ClientBudget}.
  */
 public final class StorageService implements BindableService, JobSessions, AutoCloseable {
     /** The roles to serve this to. */
@@ -114,13 +114,13 @@ public final class StorageService implements BindableService, JobSessions, AutoC
     private final TlsMaterial tls;
 
     private final EpochNamespace namespace;
-    private final ContextCheck check;
-    private final Tickets tickets;
-    private final Alarms alarms;
-    final Sessions sessions;
-    private final Commits commits;
+    private final RequestContextCheck check;
+    private final JobTickets tickets;
+    private final SecurityAlarms alarms;
+    final SessionRegistry sessions;
+    private final PieceCommitter commits;
     private final ClientBudgets budgets;
-    private final ServerTime time;
+    private final RequestTimeThrottle time;
     final BufferPool buffers;
     private final ScheduledExecutorService sweeper;
     private volatile Runnable save = () -> {};
@@ -138,7 +138,7 @@ public final class StorageService implements BindableService, JobSessions, AutoC
             TlsMaterial tls,
             Supplier<Set<String>> deviceIps,
             StorageLimits limits,
-            Alarms alarms) {
+            SecurityAlarms alarms) {
         this(store, guard, tls, deviceIps, limits, alarms, System::nanoTime);
     }
 
@@ -153,7 +153,7 @@ public final class StorageService implements BindableService, JobSessions, AutoC
             EpochGuard guard,
             TlsMaterial tls,
             Supplier<Set<String>> deviceIps,
-            Alarms alarms) {
+            SecurityAlarms alarms) {
         return new StorageService(
                 view,
                 guard,
@@ -171,7 +171,7 @@ public final class StorageService implements BindableService, JobSessions, AutoC
             TlsMaterial tls,
             Supplier<Set<String>> deviceIps,
             StorageLimits limits,
-            Alarms alarms,
+            SecurityAlarms alarms,
             LongSupplier nanoClock) {
         this(store, guard, tls, deviceIps, limits, alarms, nanoClock, EpochNamespace.PRODUCTION);
     }
@@ -182,7 +182,7 @@ public final class StorageService implements BindableService, JobSessions, AutoC
             TlsMaterial tls,
             Supplier<Set<String>> deviceIps,
             StorageLimits limits,
-            Alarms alarms,
+            SecurityAlarms alarms,
             LongSupplier nanoClock,
             EpochNamespace namespace) {
         this.store = store;
@@ -192,24 +192,24 @@ public final class StorageService implements BindableService, JobSessions, AutoC
         this.tls = tls;
         this.namespace = namespace;
 
-        this.check = new ContextCheck(tls.identity().cluster(), guard, alarms, namespace);
-        this.tickets = new Tickets(tls, check, namespace, alarms, InstantSource.system());
+        this.check = new RequestContextCheck(tls.identity().cluster(), guard, alarms, namespace);
+        this.tickets = new JobTickets(tls, check, namespace, alarms, InstantSource.system());
         this.budgets =
                 new ClientBudgets(
                         limits,
                         resource -> FreeSpace.of(store.usage(), resource),
                         nanoClock,
                         Instant.now());
-        this.time = new ServerTime(budgets, alarms, LockSupport::parkNanos);
+        this.time = new RequestTimeThrottle(budgets, alarms, LockSupport::parkNanos);
         this.sessions =
-                new Sessions(
+                new SessionRegistry(
                         budgets,
                         limits.sessionIdle().toNanos(),
                         nanoClock,
                         this::begin,
                         store::release,
                         alarms);
-        this.commits = new Commits(tls.identity().id(), check, sessions, alarms, nanoClock);
+        this.commits = new PieceCommitter(tls.identity().id(), check, sessions, alarms, nanoClock);
         this.buffers = new BufferPool(limits.putStreams());
         this.sweeper =
                 Executors.newSingleThreadScheduledExecutor(
@@ -255,13 +255,13 @@ public final class StorageService implements BindableService, JobSessions, AutoC
     }
 
     /** Says who knows whether this storage is a member of a pool; before it is served. */
-    public void joins(PoolSeat seat) {
+    public void joins(PoolAssignment seat) {
         commits.joins(seat);
     }
 
     /** How many sessions may commit as a member's: a pool lets none go that has some. */
     public int writers() {
-        return sessions.count(session -> Commits.writes(session.purpose, session.ticket));
+        return sessions.count(session -> PieceCommitter.writes(session.purpose, session.ticket));
     }
 
     /** What each client may take of this storage. What is fetched for a client counts, too. */
@@ -283,9 +283,9 @@ public final class StorageService implements BindableService, JobSessions, AutoC
     @Override
     public ServerServiceDefinition bindService() {
         ServerServiceDefinition generated = new Unary().bindService();
-        MethodDescriptor<PutFrames, PutReply> put =
+        MethodDescriptor<PooledPutRequest, PutReply> put =
                 StorageGrpc.getPutMethod().toBuilder(
-                                PutFrames.marshaller(buffers),
+                                PooledPutRequest.marshaller(buffers),
                                 StorageGrpc.getPutMethod().getResponseMarshaller())
                         .build();
         ServerServiceDefinition.Builder builder =
@@ -298,8 +298,8 @@ public final class StorageService implements BindableService, JobSessions, AutoC
         return builder.addMethod(put, ServerCalls.asyncBidiStreamingCall(this::put)).build();
     }
 
-    private StreamObserver<PutFrames> put(StreamObserver<PutReply> replies) {
-        return new PutHandler(
+    private StreamObserver<PooledPutRequest> put(StreamObserver<PutReply> replies) {
+        return new FrameUploadHandler(
                 store,
                 check,
                 sessions,
@@ -319,11 +319,11 @@ public final class StorageService implements BindableService, JobSessions, AutoC
                 () -> {
                     PeerIdentity peer = PeerIdentity.current();
                     ClientBudget budget = budgets.of(peer);
-                    budget.acquire(Resource.CALLS, 1);
+                    budget.acquire(Kind.CALLS, 1);
                     try {
                         return time.charged(peer, call);
                     } finally {
-                        budget.release(Resource.CALLS, 1);
+                        budget.release(Kind.CALLS, 1);
                     }
                 });
     }
@@ -333,7 +333,7 @@ public final class StorageService implements BindableService, JobSessions, AutoC
         try {
             reply = call.answer();
         } catch (IOException | RuntimeException e) {
-            replies.onError(Discreet.status(PeerIdentity.current(), e));
+            replies.onError(ErrorRedactor.status(PeerIdentity.current(), e));
             return;
         }
         replies.onNext(reply);
@@ -353,17 +353,17 @@ public final class StorageService implements BindableService, JobSessions, AutoC
                     replies,
                     () -> {
                         check.acceptStale(request.getContext());
-                        try (Sessions.Use use =
+                        try (SessionRegistry.Use use =
                                 sessions.use(
                                         request.getSession(), PeerIdentity.current(), BACKUPS)) {
                             List<ChunkId> pieces =
-                                    Wire.chunkIds(request.getPieces(), Tickets.MAX_PIECES);
-                            Sessions.Session session = use.session();
+                                    WireCodec.chunkIds(request.getPieces(), JobTickets.MAX_PIECES);
+                            SessionRegistry.Session session = use.session();
                             BitSet known =
                                     session.walk(() ->
                                             commits.know(session, pieces, request.getAbsentList()));
                             return KnowReply.newBuilder()
-                                    .setKnown(Wire.bytes(known, pieces.size()))
+                                    .setKnown(WireCodec.bytes(known, pieces.size()))
                                     .build();
                         }
                     });
@@ -375,11 +375,12 @@ public final class StorageService implements BindableService, JobSessions, AutoC
                     replies,
                     () -> {
                         check.acceptStale(request.getContext());
-                        try (Sessions.Use use =
+                        try (SessionRegistry.Use use =
                                 sessions.use(
                                         request.getSession(), PeerIdentity.current(), WRITING)) {
                             List<ChunkId> ids =
-                                    Wire.chunkIds(request.getIds(), StorageClient.MAX_HAVE_IDS);
+                                    WireCodec.chunkIds(
+                                            request.getIds(), StorageClient.MAX_HAVE_IDS);
                             return use.session()
                                     .walk(() -> StorageService.have(use.session(), ids));
                         }
@@ -400,7 +401,7 @@ public final class StorageService implements BindableService, JobSessions, AutoC
 
         @Override
         public StreamObserver<ReadRequest> read(StreamObserver<ReadReply> replies) {
-            return new ReadHandler(
+            return new FrameReadHandler(
                     check,
                     sessions,
                     time,
@@ -416,7 +417,7 @@ public final class StorageService implements BindableService, JobSessions, AutoC
                     () -> {
                         check.acceptStale(request.getContext());
                         sessions.close(
-                                Wire.uuid(request.getSession(), "session id"),
+                                WireCodec.uuid(request.getSession(), "session id"),
                                 PeerIdentity.current());
                         return CloseSessionReply.getDefaultInstance();
                     });
@@ -428,10 +429,10 @@ public final class StorageService implements BindableService, JobSessions, AutoC
                 check.acceptStale(request.getContext());
                 PeerIdentity.currentIn(LISTERS, "the inventory");
                 if (request.getFromPack() < 0 || request.getFromOffset() < 0) {
-                    throw Errors.refused("An inventory begins at a position from 0:0 on", "");
+                    throw RpcErrors.refused("An inventory begins at a position from 0:0 on", "");
                 }
             } catch (RuntimeException e) {
-                replies.onError(Errors.fromHandler(e));
+                replies.onError(RpcErrors.fromHandler(e));
                 return;
             }
             new InventoryHandler(
@@ -457,7 +458,7 @@ public final class StorageService implements BindableService, JobSessions, AutoC
                         ChunkStore.Usage usage = store.usage();
                         LogPosition end = store.durableEnd();
                         return StoreStatusReply.newBuilder()
-                                .setStoreIncarnation(Wire.bytes(store.incarnation()))
+                                .setStoreIncarnation(WireCodec.bytes(store.incarnation()))
                                 .setFrames(usage.frames())
                                 .setFreeFrames(usage.freeFrames())
                                 .setFrameBytes(usage.frameBytes())
@@ -472,38 +473,40 @@ public final class StorageService implements BindableService, JobSessions, AutoC
         }
     }
 
-    private static HaveReply have(Sessions.Session session, List<ChunkId> ids) throws IOException {
+    private static HaveReply have(SessionRegistry.Session session, List<ChunkId> ids)
+            throws IOException {
         BitSet missing = session.store.missing(ids);
         HaveReply.Builder reply =
-                HaveReply.newBuilder().setMissing(Wire.bytes(missing, ids.size()));
+                HaveReply.newBuilder().setMissing(WireCodec.bytes(missing, ids.size()));
         if (!session.ticket.getPool().isEmpty()) {
             BitSet shared = new BitSet();
 
             for (int i = 0; i < ids.size(); i++) {
                 shared.set(i, !missing.get(i) && session.store.isShared(ids.get(i)));
             }
-            reply.setShared(Wire.bytes(shared, ids.size()));
+            reply.setShared(WireCodec.bytes(shared, ids.size()));
         }
         return reply.build();
     }
 
-    private SessionStore begin(UUID session, Purpose purpose, TicketBody ticket) {
+    private SessionScopedStore begin(UUID session, Purpose purpose, TicketBody ticket) {
         store.begin(session);
-        List<ChunkId> pieces = Wire.chunkIds(ticket.getPieces(), Tickets.MAX_PIECES);
+        List<ChunkId> pieces = WireCodec.chunkIds(ticket.getPieces(), JobTickets.MAX_PIECES);
         // Also without a map: who restores so is given the chunks of the other members by this one.
         boolean pooled = !ticket.getPool().isEmpty() || store.pooling().isPooled();
         if (purpose == Purpose.REPLICATE) {
-            return SessionStore.whole(store, session);
+            return SessionScopedStore.whole(store, session);
         }
         ClientBudget budget = budgets.of(ticket.getAgent());
         Optional<Lock> pool =
                 pooled ? Optional.of(budget.lock(Exclusive.POOL_READ)) : Optional.empty();
         return purpose == Purpose.RESTORE
-                ? SessionStore.reading(store, session, pieces, !ticket.getNamesOnly(), budget, pool)
-                : SessionStore.writing(
+                ? SessionScopedStore.reading(
+                        store, session, pieces, !ticket.getNamesOnly(), budget, pool)
+                : SessionScopedStore.writing(
                         store,
                         session,
-                        Wire.uuid(ticket.getClient(), "client id"),
+                        WireCodec.uuid(ticket.getClient(), "client id"),
                         pieces,
                         budget,
                         pool);
@@ -515,7 +518,7 @@ public final class StorageService implements BindableService, JobSessions, AutoC
         TicketBody ticket =
                 switch (purpose) {
                     case BACKUP, RESTORE -> {
-                        ContextCheck.requireFitting(
+                        RequestContextCheck.requireFitting(
                                 request.getContext(), tls.identity().cluster(), namespace);
                         PeerIdentity.currentIn(AGENTS, "a session to " + purpose);
                         // Each member of a pool serves its device; the ticket must name the same
@@ -525,7 +528,7 @@ public final class StorageService implements BindableService, JobSessions, AutoC
                         yield tickets.admit(
                                 request.getTicket(),
                                 peer,
-                                Wire.uuid(request.getJob(), "job id"),
+                                WireCodec.uuid(request.getJob(), "job id"),
                                 purpose);
                     }
                     case REPLICATE -> {
@@ -533,12 +536,12 @@ public final class StorageService implements BindableService, JobSessions, AutoC
                         yield TicketBody.getDefaultInstance();
                     }
                     case PURPOSE_UNSPECIFIED, UNRECOGNIZED ->
-                            throw Errors.refused(
+                            throw RpcErrors.refused(
                                     "OpenSession has no known purpose",
                                     "Say BACKUP, RESTORE or REPLICATE");
                 };
-        ContextCheck.Accepted accepted = check.accept(request.getContext());
-        Sessions.Session session =
+        RequestContextCheck.Accepted accepted = check.accept(request.getContext());
+        SessionRegistry.Session session =
                 sessions.open(
                         peer,
                         purpose,
@@ -546,8 +549,8 @@ public final class StorageService implements BindableService, JobSessions, AutoC
                         commits.routed(ticket, purpose, request.getPool()));
         commits.admit(session, ticket);
         return OpenSessionReply.newBuilder()
-                .setSession(Wire.bytes(session.id))
-                .setStoreIncarnation(Wire.bytes(store.incarnation()))
+                .setSession(WireCodec.bytes(session.id))
+                .setStoreIncarnation(WireCodec.bytes(store.incarnation()))
                 .build();
     }
 
@@ -556,7 +559,7 @@ public final class StorageService implements BindableService, JobSessions, AutoC
         Identifier identifier = Identifier.parse(request.getIdentifier());
         String method = request.getPurpose() == Purpose.BACKUP ? "WRITE" : "READ";
         if (!identifier.method().equals(method)) {
-            throw Errors.refused(
+            throw RpcErrors.refused(
                     "Identifier "
                             + identifier
                             + " says "
@@ -573,7 +576,7 @@ public final class StorageService implements BindableService, JobSessions, AutoC
                 .ifPresent(ip -> {
                     Set<String> owned = deviceIps.get();
                     if (owned.stream().noneMatch(own -> sameHost(own, ip))) {
-                        throw Errors.refused(
+                        throw RpcErrors.refused(
                                 "Device "
                                         + ip
                                         + " of identifier "
@@ -601,7 +604,7 @@ public final class StorageService implements BindableService, JobSessions, AutoC
         check.acceptStale(request.getContext());
         PeerIdentity.currentIn(
                 Set.of(PeerIdentity.NODE, PeerIdentity.STORAGE), "a piece by its id");
-        ChunkId id = Wire.chunkId(request.getHeader());
+        ChunkId id = WireCodec.chunkId(request.getHeader());
         if (!store.holdsPiece(id)) {
             throw new StoreException.Missing("No data piece " + id + " was committed here");
         }
@@ -609,7 +612,7 @@ public final class StorageService implements BindableService, JobSessions, AutoC
         byte[] frame = store.read(id);
         return PieceReply.newBuilder()
                 .setFrame(UnsafeByteOperations.unsafeWrap(frame))
-                .setStoreIncarnation(Wire.bytes(store.incarnation()))
+                .setStoreIncarnation(WireCodec.bytes(store.incarnation()))
                 .setLogPack(end.pack())
                 .setLogOffset(end.offset())
                 .build();

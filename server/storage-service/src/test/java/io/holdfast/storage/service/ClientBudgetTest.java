@@ -3,7 +3,7 @@ package io.holdfast.storage.service;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import io.holdfast.storage.service.ClientBudget.Resource;
+import io.holdfast.storage.service.ClientBudget.Kind;
 import io.holdfast.transport.tls.PeerIdentity;
 import java.io.IOException;
 import java.time.Duration;
@@ -26,8 +26,8 @@ class ClientBudgetTest {
     private final ClientBudgets budgets = budgets();
     private final List<String> alarms = new ArrayList<>();
     private final List<Long> pauses = new ArrayList<>();
-    private final ServerTime time =
-            new ServerTime(
+    private final RequestTimeThrottle time =
+            new RequestTimeThrottle(
                     budgets, (subject, kind, _) -> alarms.add(kind + " " + subject), pauses::add);
 
     private static PeerIdentity peer(String role, String id) {
@@ -42,7 +42,7 @@ class ClientBudgetTest {
     /** Sends in steps until all is sent, or one is refused. @return the bytes sent */
     private long send(ClientBudget budget, long bytes, long step) {
         long sent = 0;
-        while (sent < bytes && budget.tryAcquire(Resource.STORED_BYTES, step)) {
+        while (sent < bytes && budget.tryAcquire(Kind.STORED_BYTES, step)) {
             sent += step;
             free -= step;
         }
@@ -110,7 +110,7 @@ class ClientBudgetTest {
                 "MEMORY",
                 "UNSYNCED_BYTES"
             })
-    void aClientHasAQuarterAndANodeWhatIsLeft(Resource resource) {
+    void aClientHasAQuarterAndANodeWhatIsLeft(Kind resource) {
         long quarter = StorageLimits.DEFAULT.total(resource) / 4;
         ClientBudget client = budgets.of(BUSY);
         client.acquire(resource, quarter);
@@ -132,15 +132,15 @@ class ClientBudgetTest {
 
     @Test
     void aClientWithoutTimeIsNamedAndPausesOnlyWhileAnotherHasASession() throws IOException {
-        budgets.of(BUSY).acquire(Resource.SESSIONS, 1);
-        budgets.of(NODE).acquire(Resource.SESSIONS, 1);
+        budgets.of(BUSY).acquire(Kind.SESSIONS, 1);
+        budgets.of(NODE).acquire(Kind.SESSIONS, 1);
         work(BUSY, 390, Duration.ofSeconds(1));
         assertThat(alarms).isEmpty();
         work(BUSY, 60, Duration.ofSeconds(1));
         assertThat(alarms).containsExactly("busy " + BUSY.uri());
         assertThat(pauses).isEmpty();
 
-        budgets.of("other").acquire(Resource.SESSIONS, 1);
+        budgets.of("other").acquire(Kind.SESSIONS, 1);
         work(BUSY, 1, Duration.ofSeconds(1));
         assertThat(pauses).containsExactly(Duration.ofSeconds(3).toNanos());
 

@@ -15,7 +15,7 @@ import io.holdfast.chunk.folder.FolderChunkStore;
 import io.holdfast.storage.client.StorageClient;
 import io.holdfast.storage.client.StorageSession;
 import io.holdfast.transport.tls.PeerIdentity;
-import io.holdfast.transport.wire.Wire;
+import io.holdfast.transport.wire.WireCodec;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.ArrayList;
@@ -36,8 +36,8 @@ class FolderStorageTest extends StorageContract {
 
     private static PutRequest request(StorageSession session, byte[]... frames) {
         return PutRequest.newBuilder()
-                .setContext(Wire.context(PKI.cluster, ONE))
-                .setSession(Wire.bytes(session.id()))
+                .setContext(WireCodec.context(PKI.cluster, ONE))
+                .setSession(WireCodec.bytes(session.id()))
                 .setSequence(1)
                 .addAllFrames(List.of(frames).stream().map(ByteString::copyFrom).toList())
                 .build();
@@ -124,7 +124,9 @@ class FolderStorageTest extends StorageContract {
                 job,
                 INPUT,
                 Purpose.RESTORE,
-                sign(ticket(job, "c1", Purpose.RESTORE).setPieces(Wire.bytes(List.of(header)))));
+                sign(
+                        ticket(job, "c1", Purpose.RESTORE)
+                                .setPieces(WireCodec.bytes(List.of(header)))));
     }
 
     @Test
@@ -161,7 +163,7 @@ class FolderStorageTest extends StorageContract {
         byte[] chunk = TestFrames.data(1, 100);
         putAll(node, node.replicate(new UUID(8, 9)), List.of(TestFrames.filler(), chunk));
         assertThat(store.inventory())
-                .extracting(ChunkStore.Tailed::id)
+                .extracting(ChunkStore.TailEntry::id)
                 .containsExactly(TestFrames.id(chunk));
     }
 
@@ -172,7 +174,7 @@ class FolderStorageTest extends StorageContract {
                 StorageGrpc.newBlockingStub(channel(PeerIdentity.STORAGE, "d1"))
                         .storeStatus(
                                 StoreStatusRequest.newBuilder()
-                                        .setContext(Wire.context(PKI.cluster, ONE))
+                                        .setContext(WireCodec.context(PKI.cluster, ONE))
                                         .build());
         assertThat(reply.getAllFields().keySet())
                 .extracting(field -> field.getNumber())

@@ -27,7 +27,7 @@ import io.holdfast.chunk.ChunkStore;
 import io.holdfast.chunk.LogPosition;
 import io.holdfast.chunk.PieceHeader;
 import io.holdfast.chunk.StoreException;
-import io.holdfast.common.AlarmKeeper;
+import io.holdfast.common.SecurityAlarmLog;
 import io.holdfast.standard.CatalogRecord;
 import io.holdfast.standard.Endpoint;
 import io.holdfast.standard.Epoch;
@@ -37,16 +37,16 @@ import io.holdfast.storage.client.StorageClient;
 import io.holdfast.storage.client.StorageSession;
 import io.holdfast.storage.client.StoreStatus;
 import io.holdfast.storage.client.StoredPiece;
-import io.holdfast.transport.auth.Tickets;
+import io.holdfast.transport.auth.JobTickets;
 import io.holdfast.transport.epoch.EpochGuard;
 import io.holdfast.transport.tls.GrpcServerHost;
 import io.holdfast.transport.tls.GrpcTls;
 import io.holdfast.transport.tls.PeerIdentity;
 import io.holdfast.transport.tls.TestPki;
 import io.holdfast.transport.tls.TlsMaterial;
-import io.holdfast.transport.wire.Errors;
 import io.holdfast.transport.wire.RemoteException;
-import io.holdfast.transport.wire.Wire;
+import io.holdfast.transport.wire.RpcErrors;
+import io.holdfast.transport.wire.WireCodec;
 import java.io.IOException;
 import java.net.InetSocketAddress;
 import java.nio.file.Path;
@@ -82,7 +82,7 @@ abstract class StorageContract {
     final List<AutoCloseable> open = new ArrayList<>();
     final AtomicReference<Epoch> epoch = new AtomicReference<>(ONE);
     final AtomicLong nanos = new AtomicLong();
-    final AlarmKeeper alarms = new AlarmKeeper(InstantSource.system());
+    final SecurityAlarmLog alarms = new SecurityAlarmLog(InstantSource.system());
     FaultyStore store;
     EpochGuard guard;
     StorageService service;
@@ -143,7 +143,7 @@ abstract class StorageContract {
     StorageClient client(String role, String id, long inFlight) {
         return new StorageClient(
                 channel(role, id),
-                Wire.contexts(PKI.cluster, epoch::get),
+                WireCodec.contexts(PKI.cluster, epoch::get),
                 new StorageClient.Options(
                         Duration.ofSeconds(20), Duration.ofSeconds(20), inFlight));
     }
@@ -178,10 +178,10 @@ abstract class StorageContract {
         CatalogRecord record = piece.record();
         return ticket(piece.job(), agent, Purpose.BACKUP)
                 .setMaxBytes(100 << 20)
-                .setPiece(Wire.bytes(record.piece()))
+                .setPiece(WireCodec.bytes(record.piece()))
                 .setFields(
                         PieceFields.newBuilder()
-                                .setClient(Wire.bytes(record.client()))
+                                .setClient(WireCodec.bytes(record.client()))
                                 .setClientName(record.clientName())
                                 .setDataPiece(record.dataPiece())
                                 .setType(record.type())
@@ -194,19 +194,19 @@ abstract class StorageContract {
 
     TicketBody.Builder ticket(UUID job, String agent, Purpose purpose) {
         return TicketBody.newBuilder()
-                .setCluster(Wire.bytes(PKI.cluster))
+                .setCluster(WireCodec.bytes(PKI.cluster))
                 .setEpoch(epoch.get().encoded())
-                .setJob(Wire.bytes(job))
-                .setClient(Wire.bytes(new UUID(5, 6)))
+                .setJob(WireCodec.bytes(job))
+                .setClient(WireCodec.bytes(new UUID(5, 6)))
                 .setAgent(agent)
                 .setStorage("s1")
                 .setPurpose(purpose)
-                .setDomain(Wire.bytes(TestFrames.DOMAIN))
-                .setEndMicros(Tickets.endMicros(InstantSource.system()));
+                .setDomain(WireCodec.bytes(TestFrames.DOMAIN))
+                .setEndMicros(JobTickets.endMicros(InstantSource.system()));
     }
 
     static Ticket sign(TicketBody.Builder body) {
-        return Tickets.sign(body.build(), NODE);
+        return JobTickets.sign(body.build(), NODE);
     }
 
     static void putAll(StorageClient client, StorageSession session, List<byte[]> frames)
@@ -310,7 +310,7 @@ abstract class StorageContract {
                         sign(
                                 ticket(job, "c1", Purpose.RESTORE)
                                         .setPieces(
-                                                Wire.bytes(
+                                                WireCodec.bytes(
                                                         List.of(TestFrames.id(piece.header()))))));
         // From the top: a session may read what it has read the name of.
         List<ChunkId> order = new ArrayList<>();
@@ -341,7 +341,7 @@ abstract class StorageContract {
         assertThat(status.incarnation()).isEqualTo(store.incarnation());
         assertThat(status.frames()).isEqualTo(22);
         assertThat(status.end()).isEqualTo(store.durableEnd());
-        List<ChunkStore.Tailed> listed = new ArrayList<>();
+        List<ChunkStore.TailEntry> listed = new ArrayList<>();
         node.inventory(LogPosition.START, listed::add);
         assertThat(listed).isEqualTo(store.inventory());
         listed.clear();
@@ -744,7 +744,7 @@ abstract class StorageContract {
         StorageClient client =
                 new StorageClient(
                         channel(PeerIdentity.AGENT, "c1"),
-                        () -> Wire.context(PKI.cluster, ONE, operation),
+                        () -> WireCodec.context(PKI.cluster, ONE, operation),
                         StorageClient.Options.DEFAULT);
         assertThat(backup(client)).isEqualTo(backup(client));
         assertThat(service.openSessions()).isEqualTo(1);
@@ -757,8 +757,8 @@ abstract class StorageContract {
         StorageGrpc.StorageBlockingStub stub =
                 StorageGrpc.newBlockingStub(channel(PeerIdentity.AGENT, "c1"))
                         .withDeadlineAfter(20, TimeUnit.SECONDS);
-        ByteString session = Wire.bytes(backup(agent()).id());
-        var context = Wire.context(PKI.cluster, ONE);
+        ByteString session = WireCodec.bytes(backup(agent()).id());
+        var context = WireCodec.context(PKI.cluster, ONE);
         ByteString junk = ByteString.copyFrom(new byte[33]);
         List<Action> requests =
                 List.of(
@@ -821,7 +821,7 @@ abstract class StorageContract {
             Action request = requests.get(i);
             StatusRuntimeException thrown =
                     catchThrowableOfType(StatusRuntimeException.class, request::run);
-            assertThat(Errors.of(thrown))
+            assertThat(RpcErrors.of(thrown))
                     .as("request %d: %s", i, thrown)
                     .isInstanceOfSatisfying(
                             RemoteException.Refused.class,
@@ -834,9 +834,9 @@ abstract class StorageContract {
                                 stub.have(
                                         HaveRequest.newBuilder()
                                                 .setContext(context)
-                                                .setSession(Wire.bytes(UUID.randomUUID()))
+                                                .setSession(WireCodec.bytes(UUID.randomUUID()))
                                                 .build()));
-        assertThat(((RemoteException.Refused) Errors.of(absent)).code())
+        assertThat(((RemoteException.Refused) RpcErrors.of(absent)).code())
                 .isEqualTo(ErrorDetail.Code.NOT_FOUND);
         StorageGrpc.StorageBlockingStub node =
                 StorageGrpc.newBlockingStub(channel(PeerIdentity.NODE, "l1"))
@@ -851,7 +851,7 @@ abstract class StorageContract {
                                                         .setFromPack(-1)
                                                         .build())
                                         .hasNext());
-        assertThat(((RemoteException.Refused) Errors.of(negative)).code())
+        assertThat(((RemoteException.Refused) RpcErrors.of(negative)).code())
                 .isEqualTo(ErrorDetail.Code.REFUSED);
     }
 
@@ -873,7 +873,7 @@ abstract class StorageContract {
 
             @Override
             public void onError(Throwable thrown) {
-                RemoteException e = Errors.of(thrown);
+                RemoteException e = RpcErrors.of(thrown);
                 if (e instanceof RemoteException.Refused refused) {
                     outcome.complete(refused.code());
                 } else {
@@ -890,8 +890,8 @@ abstract class StorageContract {
 
     @Test
     void malformedStreamsAreRefused() throws Exception {
-        var context = Wire.context(PKI.cluster, ONE);
-        ByteString session = Wire.bytes(backup(agent()).id());
+        var context = WireCodec.context(PKI.cluster, ONE);
+        ByteString session = WireCodec.bytes(backup(agent()).id());
         ByteString frame = ByteString.copyFrom(TestFrames.data(1, 50));
         PutRequest good =
                 PutRequest.newBuilder()
@@ -919,7 +919,8 @@ abstract class StorageContract {
             codes.add(
                     putting(
                             good.toBuilder()
-                                    .setSession(Wire.bytes(backup(agent(), 2 + codes.size()).id()))
+                                    .setSession(
+                                            WireCodec.bytes(backup(agent(), 2 + codes.size()).id()))
                                     .setFrames(0, ByteString.copyFrom(wrong))
                                     .build()));
         }
@@ -966,9 +967,9 @@ abstract class StorageContract {
             var read = StorageGrpc.newBlockingV2Stub(channel(PeerIdentity.STORAGE, "d1")).read();
             read.write(
                     ReadRequest.newBuilder()
-                            .setContext(Wire.context(PKI.cluster, ONE))
-                            .setSession(Wire.bytes(session.id()))
-                            .setIds(Wire.bytes(frames.stream().map(TestFrames::id).toList()))
+                            .setContext(WireCodec.context(PKI.cluster, ONE))
+                            .setSession(WireCodec.bytes(session.id()))
+                            .setIds(WireCodec.bytes(frames.stream().map(TestFrames::id).toList()))
                             .setTogether(together)
                             .build());
             assertThat(read.read().getFramesCount()).isEqualTo(together ? 2 : 1);
@@ -987,15 +988,15 @@ abstract class StorageContract {
                         .withDeadlineAfter(20, TimeUnit.SECONDS)
                         .have(
                                 HaveRequest.newBuilder()
-                                        .setContext(Wire.context(PKI.cluster, ONE))
-                                        .setSession(Wire.bytes(session.id()))
+                                        .setContext(WireCodec.context(PKI.cluster, ONE))
+                                        .setSession(WireCodec.bytes(session.id()))
                                         .setIds(
-                                                Wire.bytes(
+                                                WireCodec.bytes(
                                                         java.util.Collections.nCopies(
                                                                 9, TestFrames.id(held))))
                                         .build())
                         .getMissing();
         assertThat(bits.size()).isEqualTo(2);
-        assertThat(Wire.bits(bits)).isEqualTo(new BitSet());
+        assertThat(WireCodec.bits(bits)).isEqualTo(new BitSet());
     }
 }

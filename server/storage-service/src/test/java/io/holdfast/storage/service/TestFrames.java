@@ -2,10 +2,10 @@ package io.holdfast.storage.service;
 
 import io.holdfast.agent.service.TestKeys;
 import io.holdfast.chunk.ChunkId;
+import io.holdfast.chunk.ChunkSealer;
 import io.holdfast.chunk.ClientKeys;
 import io.holdfast.chunk.Frame;
 import io.holdfast.chunk.PieceHeader;
-import io.holdfast.chunk.Sealer;
 import io.holdfast.standard.CatalogRecord;
 import io.holdfast.standard.Chunking;
 import java.nio.ByteBuffer;
@@ -40,7 +40,7 @@ final class TestFrames {
     static byte[] data(long seed, int length) {
         byte[] plain = new byte[length];
         new SplittableRandom(seed).nextBytes(plain);
-        try (Sealer sealer = new Sealer(KEYS)) {
+        try (ChunkSealer sealer = new ChunkSealer(KEYS)) {
             return sealer.data(plain, 0, length).frame();
         }
     }
@@ -56,8 +56,8 @@ final class TestFrames {
         }
         List<ChunkId> children = frames.stream().map(TestFrames::id).toList();
         byte[] plain = ("node " + seed).getBytes(java.nio.charset.StandardCharsets.UTF_8);
-        Sealer.Sealed node;
-        try (Sealer sealer = new Sealer(KEYS)) {
+        ChunkSealer.Sealed node;
+        try (ChunkSealer sealer = new ChunkSealer(KEYS)) {
             node = sealer.node(plain, children);
         }
         byte[] header =

@@ -3,13 +3,13 @@ package io.holdfast.node.console.accounts;
 import io.holdfast.node.api.AccountView;
 import io.holdfast.node.api.CertificateView;
 import io.holdfast.node.api.NodeApi;
-import io.holdfast.node.console.Visit;
-import io.holdfast.node.init.SignOn;
+import io.holdfast.node.console.ConsoleRequest;
+import io.holdfast.node.init.SsoConfig;
 import io.holdfast.standard.OperatorResource;
 import io.holdfast.standard.Permission;
 import io.holdfast.standard.Resource;
 import io.holdfast.standard.Rights;
-import io.holdfast.web.page.Words;
+import io.holdfast.web.page.PageFormat;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;
@@ -30,12 +30,12 @@ public record AccessPage(
         List<AccountView> accounts,
         List<CertificateView> operators,
         Map<String, String> roles,
-        Optional<SignOn> provider,
+        Optional<SsoConfig> provider,
         int skip) {
     /** Of each list at a time. */
     public static final int ROWS = 50;
 
-    static AccessPage of(Visit visit) {
+    static AccessPage of(ConsoleRequest visit) {
         List<AccountView> accounts =
                 visit.recent("accounts", Duration.ofSeconds(1), api -> api.accounts(null))
                         .value()
@@ -59,9 +59,9 @@ public record AccessPage(
                                 api -> api.resources(Resource.Type.SIGN_ON.word()))
                         .value()
                         .stream()
-                        .filter(r -> r.name().equals(SignOn.name(false)))
+                        .filter(r -> r.name().equals(SsoConfig.name(false)))
                         .findFirst()
-                        .map(r -> SignOn.of(r.info())),
+                        .map(r -> SsoConfig.of(r.info())),
                 visit.field("skip").matches("\\d{1,6}")
                         ? Integer.parseInt(visit.field("skip"))
                         : 0);
@@ -104,7 +104,7 @@ public record AccessPage(
     /** The state in a sentence. */
     public String title() {
         long weak = able().filter(a -> a.way() == AccountView.Way.PASSWORD).count();
-        return Words.count(able().count(), "user")
+        return PageFormat.count(able().count(), "user")
                 + " can sign in"
                 + (weak == 0 ? "" : ", " + weak + " with a password alone");
     }

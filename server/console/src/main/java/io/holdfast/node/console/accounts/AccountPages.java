@@ -1,11 +1,11 @@
 package io.holdfast.node.console.accounts;
 
 import io.holdfast.node.api.AccountView;
-import io.holdfast.node.console.Visit;
-import io.holdfast.node.signin.OwnAccount;
-import io.holdfast.node.signin.Session;
-import io.holdfast.node.signin.SignIns;
-import io.holdfast.web.page.Pages;
+import io.holdfast.node.console.ConsoleRequest;
+import io.holdfast.node.signin.AccountSelfService;
+import io.holdfast.node.signin.SignInService;
+import io.holdfast.node.signin.UserSession;
+import io.holdfast.web.page.PageController;
 import io.holdfast.web.page.SignInForms;
 import io.micronaut.http.HttpResponse;
 import io.micronaut.http.MutableHttpResponse;
@@ -14,71 +14,72 @@ import io.micronaut.http.annotation.Post;
 import java.time.Instant;
 
 /** The own account, and who else has one. */
-@Pages
+@PageController
 public class AccountPages {
-    private final Visitors visitors;
+    private final ConsoleAuthenticator auth;
 
     /** What the own account's page shows; {@code error} may be empty. */
     public record Own(AccountView.Way way, Instant until, long spares, String error) {}
 
-    AccountPages(Visitors visitors) {
-        this.visitors = visitors;
+    AccountPages(ConsoleAuthenticator auth) {
+        this.auth = auth;
     }
 
     @Get("/access")
-    HttpResponse<?> access(Visit visit) {
+    HttpResponse<?> access(ConsoleRequest visit) {
         return visit.page("accounts/access", AccessPage.of(visit));
     }
 
     @Get("/account")
-    HttpResponse<?> account(Visit visit) {
+    HttpResponse<?> account(ConsoleRequest visit) {
         return own(visit, "");
     }
 
-    private MutableHttpResponse<?> own(Visit visit, String error) {
-        Session session = Visitors.session(visit);
+    private MutableHttpResponse<?> own(ConsoleRequest visit, String error) {
+        UserSession session = ConsoleAuthenticator.session(visit);
         return visit.page(
                 "accounts/account",
                 new Own(
                         session.way(),
                         session.until(),
-                        visitors.own(visit).sparesLeft(session),
+                        auth.own(visit).sparesLeft(session),
                         error));
     }
 
-    private static HttpResponse<?> changed(Visit visit, String what, SignIns.In in) {
-        return Visitors.signedIn(
+    private static HttpResponse<?> changed(
+            ConsoleRequest visit, String what, SignInService.SignedIn in) {
+        return ConsoleAuthenticator.signedIn(
                 visit.done("/account", what + " Your other sessions have ended."), in);
     }
 
     @Post("/account/password")
-    HttpResponse<?> password(Visit visit) {
-        return Visitors.attempt(
+    HttpResponse<?> password(ConsoleRequest visit) {
+        return ConsoleAuthenticator.attempt(
                 visit,
                 () ->
                         changed(
                                 visit,
                                 "Your password is changed.",
-                                visitors.own(visit)
+                                auth.own(visit)
                                         .changePassword(
-                                                Visitors.session(visit),
+                                                ConsoleAuthenticator.session(visit),
                                                 visit.field("password"),
                                                 SignInForms.chosen(visit))),
                 error -> own(visit, error));
     }
 
     @Get("/account/factor")
-    HttpResponse<?> factor(Visit visit) {
-        return Visitors.session(visit).way() == AccountView.Way.PASSWORD
+    HttpResponse<?> factor(ConsoleRequest visit) {
+        return ConsoleAuthenticator.session(visit).way() == AccountView.Way.PASSWORD
                 ? scan(visit, "")
                 : visit.go("/account");
     }
 
-    private OwnAccount.Draft draft(Visit visit) {
-        return visitors.own(visit).draft(Visitors.session(visit), visit.field("ticket"));
+    private AccountSelfService.Draft draft(ConsoleRequest visit) {
+        return auth.own(visit).draft(ConsoleAuthenticator.session(visit), visit.field("ticket"));
     }
 
-    private MutableHttpResponse<?> scan(Visit visit, String error) {
+    private MutableHttpResponse<?> scan(ConsoleRequest visit, String error) {
         return visit.page(
                 "accounts/factor",
                 new SignInForms.Scan(
@@ -86,16 +87,16 @@ public class AccountPages {
     }
 
     @Post("/account/factor")
-    HttpResponse<?> addFactor(Visit visit) {
-        return Visitors.attempt(
+    HttpResponse<?> addFactor(ConsoleRequest visit) {
+        return ConsoleAuthenticator.attempt(
                 visit,
                 () ->
                         changed(
                                 visit,
                                 "The second factor is on.",
-                                visitors.own(visit)
+                                auth.own(visit)
                                         .addFactor(
-                                                Visitors.session(visit),
+                                                ConsoleAuthenticator.session(visit),
                                                 visit.field("password"),
                                                 draft(visit),
                                                 visit.field("code"))),
@@ -103,16 +104,17 @@ public class AccountPages {
     }
 
     @Post("/account/factor/off")
-    HttpResponse<?> removeFactor(Visit visit) {
-        return Visitors.attempt(
+    HttpResponse<?> removeFactor(ConsoleRequest visit) {
+        return ConsoleAuthenticator.attempt(
                 visit,
                 () ->
                         changed(
                                 visit,
                                 "The second factor is off.",
-                                visitors.own(visit)
+                                auth.own(visit)
                                         .removeFactor(
-                                                Visitors.session(visit), visit.field("password"))),
+                                                ConsoleAuthenticator.session(visit),
+                                                visit.field("password"))),
                 error -> own(visit, error));
     }
 }

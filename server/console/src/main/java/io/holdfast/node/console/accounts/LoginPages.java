@@ -1,13 +1,13 @@
 package io.holdfast.node.console.accounts;
 
 import io.holdfast.node.api.Origin;
-import io.holdfast.node.console.Visit;
-import io.holdfast.node.init.SignOn;
-import io.holdfast.node.signin.SignIns;
+import io.holdfast.node.console.ConsoleRequest;
+import io.holdfast.node.init.SsoConfig;
+import io.holdfast.node.signin.SignInService;
 import io.holdfast.node.signin.SingleSignOn;
-import io.holdfast.web.page.Denied;
-import io.holdfast.web.page.Open;
-import io.holdfast.web.page.Pages;
+import io.holdfast.web.page.PageController;
+import io.holdfast.web.page.PublicRoute;
+import io.holdfast.web.page.SignInDenied;
 import io.holdfast.web.page.SignInForms;
 import io.micronaut.http.HttpResponse;
 import io.micronaut.http.HttpStatus;
@@ -17,11 +17,11 @@ import io.micronaut.http.annotation.Post;
 import java.net.InetAddress;
 
 /** Signing in and out. */
-@Pages
+@PageController
 public class LoginPages {
     private static final String TRIP = "__Host-sign-on";
 
-    private final Visitors visitors;
+    private final ConsoleAuthenticator auth;
     private final SingleSignOn provider;
 
     /**
@@ -32,32 +32,32 @@ public class LoginPages {
      */
     public record Form(String subject, String error) {}
 
-    LoginPages(Visitors visitors) {
-        this.visitors = visitors;
-        this.provider = new SingleSignOn(visitors.signIns);
+    LoginPages(ConsoleAuthenticator auth) {
+        this.auth = auth;
+        this.provider = new SingleSignOn(auth.signIns);
     }
 
-    private MutableHttpResponse<?> form(Visit visit, String error) {
+    private MutableHttpResponse<?> form(ConsoleRequest visit, String error) {
         return visit.page("accounts/login", new Form(provider.host().orElse(""), error));
     }
 
-    @Open
+    @PublicRoute
     @Get("/login")
-    HttpResponse<?> show(Visit visit) {
+    HttpResponse<?> show(ConsoleRequest visit) {
         return visit.isSignedIn() ? visit.go(visit.field("back")) : form(visit, "");
     }
 
-    @Open
+    @PublicRoute
     @Post("/login")
-    HttpResponse<?> password(Visit visit) {
+    HttpResponse<?> password(ConsoleRequest visit) {
 
-        String browser = SignInForms.cookie(visit.request(), Visitors.BROWSER);
-        return Visitors.attempt(
+        String browser = SignInForms.cookie(visit.request(), ConsoleAuthenticator.BROWSER);
+        return ConsoleAuthenticator.attempt(
                 visit,
                 () ->
                         next(
                                 visit,
-                                visitors.signIns.password(
+                                auth.signIns.password(
                                         visit.field("name"),
                                         visit.field("password"),
                                         from(visit),
@@ -65,63 +65,65 @@ public class LoginPages {
                 error -> form(visit, error));
     }
 
-    private static HttpResponse<?> next(Visit visit, SignIns.Step step) {
+    private static HttpResponse<?> next(ConsoleRequest visit, SignInService.Step step) {
         return switch (step) {
-            case SignIns.In in -> Visitors.signedIn(visit.go(visit.field("back")), in);
-            case SignIns.NeedsCode half -> visit.page("accounts/code", new Form(half.ticket(), ""));
+            case SignInService.SignedIn in ->
+                    ConsoleAuthenticator.signedIn(visit.go(visit.field("back")), in);
+            case SignInService.NeedsCode half ->
+                    visit.page("accounts/code", new Form(half.ticket(), ""));
         };
     }
 
-    @Open
+    @PublicRoute
     @Post("/login/code")
-    HttpResponse<?> code(Visit visit) {
+    HttpResponse<?> code(ConsoleRequest visit) {
         String ticket = visit.field("ticket");
-        return Visitors.attempt(
+        return ConsoleAuthenticator.attempt(
                 visit,
-                () -> next(visit, visitors.signIns.code(ticket, visit.field("code"))),
+                () -> next(visit, auth.signIns.code(ticket, visit.field("code"))),
                 error ->
-                        visitors.signIns.awaitsCode(ticket)
+                        auth.signIns.awaitsCode(ticket)
                                 ? visit.page("accounts/code", new Form(ticket, error))
                                 : form(visit, error));
     }
 
-    @Open
+    @PublicRoute
     @Get("/login/first")
-    HttpResponse<?> link(Visit visit) {
+    HttpResponse<?> link(ConsoleRequest visit) {
         return first(visit, "");
     }
 
-    private MutableHttpResponse<?> first(Visit visit, String error) {
+    private MutableHttpResponse<?> first(ConsoleRequest visit, String error) {
         try {
             return visit.page(
                     "accounts/first",
-                    new Form(visitors.own(visit).invited(visit.field("pass")), error));
-        } catch (Denied e) {
+                    new Form(auth.own(visit).invited(visit.field("pass")), error));
+        } catch (SignInDenied e) {
             return form(visit, e.getMessage()).status(HttpStatus.FORBIDDEN);
         }
     }
 
-    @Open
+    @PublicRoute
     @Post("/login/first")
-    HttpResponse<?> choose(Visit visit) {
-        return Visitors.attempt(
+    HttpResponse<?> choose(ConsoleRequest visit) {
+        return ConsoleAuthenticator.attempt(
                 visit,
                 () ->
-                        Visitors.signedIn(
+                        ConsoleAuthenticator.signedIn(
                                 visit.done("/", "Your password is set"),
-                                visitors.own(visit)
+                                auth.own(visit)
                                         .choose(visit.field("pass"), SignInForms.chosen(visit))),
                 error -> first(visit, error));
     }
 
-    @Open
+    @PublicRoute
     @Get("/login/sso")
-    HttpResponse<?> leave(Visit visit) {
+    HttpResponse<?> leave(ConsoleRequest visit) {
         String console = "https://" + visit.request().getHeaders().get("Host");
-        return Visitors.attempt(
+        return ConsoleAuthenticator.attempt(
                 visit,
                 () -> {
-                    SingleSignOn.Departure to =
+                    SingleSignOn.Redirect to =
                             provider.leave(console, visit.field("back"), from(visit));
                     return HttpResponse.status(HttpStatus.SEE_OTHER)
                             .header("Location", to.address())
@@ -130,34 +132,34 @@ public class LoginPages {
                 error -> form(visit, error));
     }
 
-    @Open
-    @Get(SignOn.WAY_BACK)
-    HttpResponse<?> arrive(Visit visit) {
+    @PublicRoute
+    @Get(SsoConfig.WAY_BACK)
+    HttpResponse<?> arrive(ConsoleRequest visit) {
         String trip = SignInForms.cookie(visit.request(), TRIP);
-        return Visitors.attempt(
+        return ConsoleAuthenticator.attempt(
                 visit,
                 () -> {
-                    SingleSignOn.Arrival came =
+                    SingleSignOn.Callback came =
                             provider.arrive(
                                     trip, visit.field("state"), visit.field("code"), from(visit));
-                    return Visitors.signedIn(
+                    return ConsoleAuthenticator.signedIn(
                             visit.go(came.back()).cookie(SignInForms.cookie(TRIP, "").maxAge(0)),
                             came.in());
                 },
                 error -> form(visit, error));
     }
 
-    private static InetAddress from(Visit visit) {
+    private static InetAddress from(ConsoleRequest visit) {
         return visit.request().getRemoteAddress().getAddress();
     }
 
     @Post("/logout")
-    HttpResponse<?> out(Visit visit) {
+    HttpResponse<?> out(ConsoleRequest visit) {
         return Origin.of(visit.request().getRemoteAddress())
                 .during(() -> {
-                    visitors.signIns.out(Visitors.session(visit));
+                    auth.signIns.out(ConsoleAuthenticator.session(visit));
                     return visit.done("/login", "You are signed out")
-                            .cookie(SignInForms.cookie(Visitors.SESSION, "").maxAge(0));
+                            .cookie(SignInForms.cookie(ConsoleAuthenticator.SESSION, "").maxAge(0));
                 });
     }
 }

@@ -4,7 +4,7 @@ import io.holdfast.node.api.AlertApi;
 import io.holdfast.node.api.ResourceView;
 import io.holdfast.node.api.StatusView.Need;
 import io.holdfast.standard.AlertResource;
-import io.holdfast.web.page.Words;
+import io.holdfast.web.page.PageFormat;
 import java.util.List;
 import java.util.Optional;
 
@@ -13,7 +13,7 @@ import java.util.Optional;
  *
  * @param routes empty when the person may not see them
  */
-public record AlertsPage(List<Need> needs, Optional<List<Way>> routes) {
+public record AlertsPage(List<Need> needs, Optional<List<Channel>> routes) {
     /**
      * One alert.
      *
@@ -21,7 +21,7 @@ public record AlertsPage(List<Need> needs, Optional<List<Way>> routes) {
      * @param tells of what
      * @param problem why it may not arrive; or empty
      */
-    public record Way(String name, String to, String tells, String problem) {}
+    public record Channel(String name, String to, String tells, String problem) {}
 
     static AlertsPage of(List<Need> needs, Optional<List<ResourceView>> alerts) {
         return new AlertsPage(
@@ -32,7 +32,7 @@ public record AlertsPage(List<Need> needs, Optional<List<Way>> routes) {
                                 .toList()));
     }
 
-    private static Way way(AlertResource alert, List<Need> needs) {
+    private static Channel way(AlertResource alert, List<Need> needs) {
         String to =
                 switch (alert.via()) {
                     case MAIL -> "Mail to " + String.join(", ", alert.mail().orElseThrow().to());
@@ -41,7 +41,7 @@ public record AlertsPage(List<Need> needs, Optional<List<Way>> routes) {
                     case TEAMS -> "Teams";
                     case WEBHOOK -> "A webhook";
                 };
-        return new Way(
+        return new Channel(
                 alert.name(),
                 to,
                 (alert.severity() == AlertResource.Severity.CRITICAL
@@ -64,7 +64,7 @@ public record AlertsPage(List<Need> needs, Optional<List<Way>> routes) {
         boolean deaf = routes.filter(List::isEmpty).isPresent();
         return needs.isEmpty()
                 ? "Nothing needs anybody" + (deaf ? ", but nobody would be told" : "")
-                : Words.count(needs.size(), "thing")
+                : PageFormat.count(needs.size(), "thing")
                         + (needs.size() == 1 ? " needs" : " need")
                         + " somebody"
                         + (deaf ? ", and nobody is told" : "");
@@ -75,6 +75,9 @@ public record AlertsPage(List<Need> needs, Optional<List<Way>> routes) {
         long failed = tried.stream().filter(t -> t.problem() != null).count();
         return failed == 0
                 ? "Every node has sent the test"
-                : failed + " of " + Words.count(tried.size(), "node") + " could not send the test";
+                : failed
+                        + " of "
+                        + PageFormat.count(tried.size(), "node")
+                        + " could not send the test";
     }
 }

@@ -3,8 +3,8 @@ package io.holdfast.node.console.admin;
 import io.holdfast.node.api.AuditApi;
 import io.holdfast.node.api.AuditView;
 import io.holdfast.standard.Deed;
-import io.holdfast.web.page.Links;
-import io.holdfast.web.page.Words;
+import io.holdfast.web.page.PageFormat;
+import io.holdfast.web.page.PageLinks;
 import java.time.Duration;
 import java.time.Instant;
 import java.time.temporal.ChronoUnit;
@@ -12,16 +12,16 @@ import java.util.List;
 import java.util.stream.Stream;
 
 /** What the page of the audit log says. */
-public record AuditLogPage(Asked asked, AuditApi.AuditPage found) {
+public record AuditLogPage(Filters asked, AuditApi.AuditPage found) {
     /**
      * The filters, as the address has them; an empty one is not set.
      *
      * @param days how far back
      * @param before a number of an entry
      */
-    public record Asked(String who, String text, String result, String days, String before) {
+    public record Filters(String who, String text, String result, String days, String before) {
         /** Drops what is no number. */
-        public Asked {
+        public Filters {
             days = days.matches("[1-9][0-9]{0,3}") ? days : "";
             before = before.matches("[0-9]{1,18}") ? before : "";
         }
@@ -37,7 +37,7 @@ public record AuditLogPage(Asked asked, AuditApi.AuditPage found) {
                                     Instant.EPOCH,
                                     now.minus(Duration.ofDays(Long.parseLong(days)))),
                     before.isEmpty() ? null : Long.valueOf(before),
-                    Rows.EACH);
+                    ListSlice.EACH);
         }
 
         /** Whether it is the newest entries, all of them. */
@@ -47,7 +47,7 @@ public record AuditLogPage(Asked asked, AuditApi.AuditPage found) {
 
         /** The same list, before this entry. */
         public String link(Object entry) {
-            return Links.to(
+            return PageLinks.to(
                     "/audit", "who", who, "text", text, "result", result, "days", days, "before",
                     entry);
         }
@@ -63,7 +63,7 @@ public record AuditLogPage(Asked asked, AuditApi.AuditPage found) {
                                     List.of("--before", before))
                             .filter(o -> !o.getLast().isEmpty())
                             .flatMap(List::stream);
-            return Links.command(
+            return PageLinks.command(
                     Stream.concat(Stream.of("audit", "list"), options).toArray(String[]::new));
         }
     }
@@ -73,12 +73,12 @@ public record AuditLogPage(Asked asked, AuditApi.AuditPage found) {
         return (found.size() == 0
                         ? "The audit log has not begun"
                         : "The audit log has "
-                                + Words.count(found.size())
+                                + PageFormat.count(found.size())
                                 + (found.size() == 1 ? " entry" : " entries"))
                 + (found.waiting() == 0
                         ? ""
                         : "; "
-                                + Words.count(found.waiting())
+                                + PageFormat.count(found.waiting())
                                 + (found.waiting() == 1 ? " waits" : " wait")
                                 + " to enter");
     }

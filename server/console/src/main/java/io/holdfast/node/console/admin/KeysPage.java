@@ -7,7 +7,7 @@ import io.holdfast.node.init.ClusterInit;
 import io.holdfast.node.init.Invitation;
 import io.holdfast.standard.Resource;
 import io.holdfast.standard.RevocationResource;
-import io.holdfast.web.page.Words;
+import io.holdfast.web.page.PageFormat;
 import java.time.Instant;
 import java.time.temporal.ChronoUnit;
 import java.util.Comparator;
@@ -64,10 +64,10 @@ public record KeysPage(
         long soon = certificates.stream().filter(CertificateView::endsSoon).count();
         long unknown = certificates.stream().filter(c -> c.until() == null).count();
         return soon > 0
-                ? Words.count(soon, "certificate") + " must be renewed"
+                ? PageFormat.count(soon, "certificate") + " must be renewed"
                 : unknown > 0
                         ? "No certificate is known to end soon; "
-                                + Words.count(unknown)
+                                + PageFormat.count(unknown)
                                 + " could not be seen"
                         : "No certificate ends soon";
     }

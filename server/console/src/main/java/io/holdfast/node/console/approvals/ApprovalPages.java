@@ -3,8 +3,8 @@ package io.holdfast.node.console.approvals;
 import io.holdfast.node.api.ApiException;
 import io.holdfast.node.api.ApprovalApi;
 import io.holdfast.node.api.Saved;
-import io.holdfast.node.console.Visit;
-import io.holdfast.web.page.Pages;
+import io.holdfast.node.console.ConsoleRequest;
+import io.holdfast.web.page.PageController;
 import io.micronaut.http.HttpResponse;
 import io.micronaut.http.annotation.Get;
 import io.micronaut.http.annotation.Post;
@@ -12,22 +12,23 @@ import java.util.UUID;
 import java.util.function.Function;
 
 /** The requests that wait for a second person, and each of them. */
-@Pages
+@PageController
 class ApprovalPages {
     @Get("/approvals")
-    HttpResponse<?> list(Visit visit) {
+    HttpResponse<?> list(ConsoleRequest visit) {
         return visit.page(
                 "approvals/list",
-                new QueuePage(visit.api().approvals(), visit.name(), visit.rights()));
+                new ApprovalQueuePage(visit.api().approvals(), visit.name(), visit.rights()));
     }
 
     @Get("/approvals/{id}")
-    HttpResponse<?> request(Visit visit, UUID id) {
-        return visit.page("approvals/request", RequestPage.of(visit.api().approvals(), id, null));
+    HttpResponse<?> request(ConsoleRequest visit, UUID id) {
+        return visit.page(
+                "approvals/request", ApprovalRequestPage.of(visit.api().approvals(), id, null));
     }
 
     @Post("/approvals/{id}/approve")
-    HttpResponse<?> approve(Visit visit, UUID id) {
+    HttpResponse<?> approve(ConsoleRequest visit, UUID id) {
         return decide(
                 visit,
                 id,
@@ -43,19 +44,23 @@ class ApprovalPages {
     }
 
     @Post("/approvals/{id}/reject")
-    HttpResponse<?> reject(Visit visit, UUID id) {
+    HttpResponse<?> reject(ConsoleRequest visit, UUID id) {
         return decide(visit, id, visit.api()::reject);
     }
 
     private static HttpResponse<?> decide(
-            Visit visit, UUID id, Function<ApprovalApi.Verdict, Saved<ApprovalApi.Request>> call) {
+            ConsoleRequest visit,
+            UUID id,
+            Function<ApprovalApi.Verdict, Saved<ApprovalApi.Request>> call) {
         try {
             return visit.done(
                     "/approvals",
-                    RequestPage.toast(
+                    ApprovalRequestPage.toast(
                             call.apply(new ApprovalApi.Verdict(id, visit.field("reason")))));
         } catch (ApiException e) {
-            return visit.page("approvals/request", RequestPage.of(visit.api().approvals(), id, e))
+            return visit.page(
+                            "approvals/request",
+                            ApprovalRequestPage.of(visit.api().approvals(), id, e))
                     .status(e.httpStatus());
         }
     }

@@ -1,8 +1,8 @@
 package io.holdfast.node.console.backups;
 
 import io.holdfast.node.api.Requests;
-import io.holdfast.node.console.Visit;
-import io.holdfast.web.page.Pages;
+import io.holdfast.node.console.ConsoleRequest;
+import io.holdfast.web.page.PageController;
 import io.micronaut.http.HttpResponse;
 import io.micronaut.http.annotation.Get;
 import io.micronaut.http.annotation.Post;
@@ -10,27 +10,27 @@ import java.nio.charset.StandardCharsets;
 import java.util.UUID;
 
 /** Jobs, Job, Clients and Client. */
-@Pages
+@PageController
 class BackupPages {
     @Get("/jobs")
-    HttpResponse<?> jobs(Visit visit) {
+    HttpResponse<?> jobs(ConsoleRequest visit) {
         return visit.page("backups/jobs", JobsPage.of(visit));
     }
 
     @Get("/jobs/{id}")
-    HttpResponse<?> job(Visit visit, UUID id) {
+    HttpResponse<?> job(ConsoleRequest visit, UUID id) {
         return visit.page("backups/job", JobPage.of(visit, id));
     }
 
     @Get("/jobs/{id}/log")
-    HttpResponse<?> log(Visit visit, UUID id) {
+    HttpResponse<?> log(ConsoleRequest visit, UUID id) {
         return HttpResponse.ok(JobPage.text(visit.api().job(id)).getBytes(StandardCharsets.UTF_8))
                 .contentType("text/plain; charset=utf-8")
                 .header("Content-Disposition", "attachment; filename=job-" + id + ".log");
     }
 
     @Post("/jobs/{id}/cancel")
-    HttpResponse<?> cancel(Visit visit, UUID id) {
+    HttpResponse<?> cancel(ConsoleRequest visit, UUID id) {
         return visit.done(
                 "/jobs/" + id,
                 switch (visit.api().cancelJob(id).state()) {
@@ -42,17 +42,17 @@ class BackupPages {
     }
 
     @Get("/clients")
-    HttpResponse<?> clients(Visit visit) {
+    HttpResponse<?> clients(ConsoleRequest visit) {
         return visit.page("backups/clients", ClientsPage.of(visit));
     }
 
     @Get("/clients/{name}")
-    HttpResponse<?> client(Visit visit, String name) {
+    HttpResponse<?> client(ConsoleRequest visit, String name) {
         return visit.page("backups/client", ClientPage.of(visit, name));
     }
 
     @Post("/clients/{name}/backup")
-    HttpResponse<?> backUp(Visit visit, String name) {
+    HttpResponse<?> backUp(ConsoleRequest visit, String name) {
         String level = visit.field("level").isEmpty() ? "incremental" : visit.field("level");
         return visit.go(
                 "/jobs/"

@@ -13,14 +13,14 @@ import io.holdfast.node.api.Outcomes;
 import io.holdfast.node.api.PieceView;
 import io.holdfast.node.api.Protection;
 import io.holdfast.node.api.Requests;
-import io.holdfast.node.console.Visit;
+import io.holdfast.node.console.ConsoleRequest;
 import io.holdfast.standard.Letters;
 import io.holdfast.standard.Resource;
 import io.holdfast.web.model.BackupChoices;
-import io.holdfast.web.model.JobWords;
-import io.holdfast.web.model.Strip;
-import io.holdfast.web.page.Links;
-import io.holdfast.web.page.Words;
+import io.holdfast.web.model.DailyStatusChart;
+import io.holdfast.web.model.JobLabels;
+import io.holdfast.web.page.PageFormat;
+import io.holdfast.web.page.PageLinks;
 import java.time.LocalDate;
 import java.util.List;
 import java.util.Objects;
@@ -36,22 +36,22 @@ import java.util.function.Supplier;
  * @param jobs its newest
  */
 public record ClientPage(
-        Query query,
+        ListFilters query,
         HistoryView history,
         Resource resource,
         ClientView plan,
-        Part<CatalogApi.PieceList> points,
-        Part<List<HoldView>> holds,
+        OptionalSection<CatalogApi.PieceList> points,
+        OptionalSection<List<HoldView>> holds,
         List<JobSearchApi.Row> jobs) {
     private static final int FIRST_POINTS = 8;
     private static final int JOBS = 5;
 
-    static ClientPage of(Visit visit, String name) {
-        Query query = Query.of(visit, Links.client(name), "days", "until");
+    static ClientPage of(ConsoleRequest visit, String name) {
+        ListFilters query = ListFilters.of(visit, PageLinks.client(name), "days", "until");
         return visit.kept(query.toString(), api -> ask(api, name, query)).value();
     }
 
-    private static ClientPage ask(NodeApi api, String name, Query query) {
+    private static ClientPage ask(NodeApi api, String name, ListFilters query) {
         HistoryView history = api.history(new HistoryApi.Period(name, days(query)));
         Supplier<ApiException> none =
                 () ->
@@ -75,8 +75,8 @@ public record ClientPage(
                         .orElseThrow(none)
                         .toResource(),
                 api.clients().stream().filter(c -> c.id().equals(id)).findFirst().orElseThrow(none),
-                Part.of(() -> api.listPieces(older)),
-                Part.of(api::holds),
+                OptionalSection.of(() -> api.listPieces(older)),
+                OptionalSection.of(api::holds),
                 api
                         .searchJobs(new JobSearchApi.Search(null, name, null, null, 0, null, 0))
                         .rows()
@@ -85,8 +85,8 @@ public record ClientPage(
                         .toList());
     }
 
-    private static int days(Query query) {
-        return (int) Math.max(2, query.number("days", Strip.DAYS, 366));
+    private static int days(ListFilters query) {
+        return (int) Math.max(2, query.number("days", DailyStatusChart.DAYS, 366));
     }
 
     /** How many days were asked for. */
@@ -94,7 +94,7 @@ public record ClientPage(
         return days(query);
     }
 
-    private static int shown(Query query) {
+    private static int shown(ListFilters query) {
         return query.given("until") == null ? FIRST_POINTS : JobSearchApi.PAGE;
     }
 
@@ -115,9 +115,9 @@ public record ClientPage(
             return "no backup yet in this time";
         }
         if (all.atBoth() == all.due()) {
-            return Words.count(all.due(), "backup") + ", all copied to both sites";
+            return PageFormat.count(all.due(), "backup") + ", all copied to both sites";
         }
-        return Words.count(all.good())
+        return PageFormat.count(all.good())
                 + " good ("
                 + all.percent()
                 + ")"
@@ -128,7 +128,7 @@ public record ClientPage(
     }
 
     private static String some(long count, String what) {
-        return count == 0 ? "" : ", " + Words.count(count) + " " + what;
+        return count == 0 ? "" : ", " + PageFormat.count(count) + " " + what;
     }
 
     /** Whether a point is proven at both sites, kept by both, and both answer. */
@@ -161,11 +161,11 @@ public record ClientPage(
                         hold.piece() == null
                                 ? point.client().equals(hold.client())
                                 : point.piece().equals(hold.piece()))
-                .map(hold -> "on hold: " + JobWords.brief(hold.reason()))
+                .map(hold -> "on hold: " + JobLabels.brief(hold.reason()))
                 .findFirst()
                 .orElse(
                         expiry != null
-                                ? Words.date(expiry)
+                                ? PageFormat.date(expiry)
                                 : point.byPolicy() ? "by its policy" : "for ever");
     }
 

@@ -6,11 +6,11 @@ import io.holdfast.node.api.HistoryView.Client;
 import io.holdfast.node.api.JobSearchApi;
 import io.holdfast.node.api.NodeApi;
 import io.holdfast.node.api.ResourceView;
-import io.holdfast.node.console.Clients;
-import io.holdfast.node.console.Visit;
+import io.holdfast.node.console.ConsoleRequest;
+import io.holdfast.node.console.ParsedClientCache;
 import io.holdfast.standard.ClientResource;
 import io.holdfast.standard.Letters;
-import io.holdfast.web.page.Words;
+import io.holdfast.web.page.PageFormat;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
@@ -22,14 +22,14 @@ import java.util.stream.Collectors;
  * @param resources by name
  */
 public record ClientsPage(
-        Query query,
+        ListFilters query,
         HistoryView history,
         Map<String, ResourceView> resources,
-        Clients parsed,
+        ParsedClientCache parsed,
         boolean hasTwoSites) {
-    static ClientsPage of(Visit visit) {
+    static ClientsPage of(ConsoleRequest visit) {
         return new ClientsPage(
-                Query.of(visit, "/clients", "q", "show", "skip"),
+                ListFilters.of(visit, "/clients", "q", "show", "skip"),
                 visit.kept("history", api -> api.history(HistoryApi.Period.MONTH)).value(),
                 resources(visit.api()),
                 visit.clients(),
@@ -49,9 +49,9 @@ public record ClientsPage(
         }
         long troubled = inUse.stream().filter(c -> c.trouble() != null).count();
         if (troubled > 0) {
-            return Words.count(troubled)
+            return PageFormat.count(troubled)
                     + " of "
-                    + Words.count(inUse.size(), "client")
+                    + PageFormat.count(inUse.size(), "client")
                     + (troubled == 1 ? " needs attention" : " need attention");
         }
         String silent = inUse.getFirst().silentSite();
@@ -62,9 +62,9 @@ public record ClientsPage(
         }
         long safe =
                 inUse.stream().filter(c -> hasTwoSites ? c.atBoth() : c.newest() != null).count();
-        return Words.count(safe)
+        return PageFormat.count(safe)
                 + " of "
-                + Words.count(inUse.size(), "client")
+                + PageFormat.count(inUse.size(), "client")
                 + (hasTwoSites
                         ? " can be restored to the newest point at both sites"
                         : " can be restored");

@@ -4,10 +4,10 @@ import io.holdfast.node.api.JobSearchApi;
 import io.holdfast.node.api.JobSearchApi.Row;
 import io.holdfast.node.api.JobSearchApi.Sample;
 import io.holdfast.node.api.JobView;
-import io.holdfast.node.console.Visit;
+import io.holdfast.node.console.ConsoleRequest;
 import io.holdfast.standard.Permission;
-import io.holdfast.web.model.JobWords;
-import io.holdfast.web.page.Words;
+import io.holdfast.web.model.JobLabels;
+import io.holdfast.web.page.PageFormat;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
@@ -27,7 +27,7 @@ import java.util.stream.IntStream;
  */
 public record JobPage(
         JobSearchApi.Course course,
-        Part<JobView> detail,
+        OptionalSection<JobView> detail,
         boolean hasTwoSites,
         Predicate<Permission> may) {
     private static final int LINES = 80;
@@ -70,16 +70,16 @@ public record JobPage(
     /** A step of its way; {@code tone} is {@code wait} for one that it has not reached. */
     public record Step(String tone, String text, String figure) {}
 
-    static JobPage of(Visit visit, UUID id) {
+    static JobPage of(ConsoleRequest visit, UUID id) {
         Duration live = Duration.ofMillis(500);
         JobSearchApi.Course course =
                 visit.recent("course " + id, live, api -> api.jobCourse(id)).value();
         Row job = course.job();
-        Part<JobView> detail =
-                Part.of(() ->
+        OptionalSection<JobView> detail =
+                OptionalSection.of(() ->
                         visit.recent(
                                         "job " + id + job.outcome(),
-                                        JobWords.runs(job) ? live : Duration.ofMinutes(1),
+                                        JobLabels.runs(job) ? live : Duration.ofMinutes(1),
                                         api -> api.job(id))
                                 .value());
         return new JobPage(
@@ -119,7 +119,7 @@ public record JobPage(
 
     /** Whether it runs, and the person may stop it. */
     public boolean canBeCancelled() {
-        return JobWords.runs(job())
+        return JobLabels.runs(job())
                 && may.test(isBackup() ? Permission.BACK_UP : Permission.RESTORE);
     }
 
@@ -139,15 +139,16 @@ public record JobPage(
         boolean made = canBeRestored() || List.of("done", "expired").contains(job().outcome());
         JobView.Progress progress = job().progress();
         List<Step> steps = new ArrayList<>();
-        steps.add(new Step("good", "Ordered", Words.clock(Words.instant(job().started()))));
+        steps.add(
+                new Step("good", "Ordered", PageFormat.clock(PageFormat.instant(job().started()))));
         steps.add(
                 new Step(
-                        made ? "good" : JobWords.tone(job()),
+                        made ? "good" : JobLabels.tone(job()),
                         isBackup()
                                 ? "Read and store"
                                 : job().kind().equals("restore") ? "Fetch and write" : "Compare",
-                        progress == null ? "" : Words.span(progress.seconds())));
-        if (isBackup() && (canBeRestored() || JobWords.runs(job()))) {
+                        progress == null ? "" : PageFormat.span(progress.seconds())));
+        if (isBackup() && (canBeRestored() || JobLabels.runs(job()))) {
             steps.add(new Step(made ? "good" : "wait", "Safe at one site", ""));
             if (hasTwoSites) {
                 steps.add(
@@ -156,7 +157,7 @@ public record JobPage(
                                 "Copied to both sites",
                                 Optional.ofNullable(detail.value())
                                         .map(JobView::protectedSeconds)
-                                        .map(s -> "+" + Words.span(s))
+                                        .map(s -> "+" + PageFormat.span(s))
                                         .orElse("")));
             }
         }
@@ -195,7 +196,7 @@ public record JobPage(
 
     /** Why its log has no line: an agent writes none of what goes well. */
     public String silence() {
-        if (JobWords.runs(job())) {
+        if (JobLabels.runs(job())) {
             return "Nothing to report so far. Warnings, errors and files that are left out would stand here.";
         }
         if (job().warnings() > 0) {

@@ -3,17 +3,18 @@ package io.holdfast.node.console.backups;
 import io.holdfast.node.api.HistoryApi;
 import io.holdfast.node.api.JobSearchApi;
 import io.holdfast.node.api.Moment;
-import io.holdfast.node.console.Visit;
-import io.holdfast.web.page.Words;
+import io.holdfast.node.console.ConsoleRequest;
+import io.holdfast.web.page.PageFormat;
 import java.time.Duration;
 
 /** The list of jobs. */
-public record JobsPage(Query query, JobSearchApi.Found found) {
+public record JobsPage(ListFilters query, JobSearchApi.Found found) {
     private static final long HOUR_MICROS = 3_600_000_000L;
 
-    static JobsPage of(Visit visit) {
-        Query query =
-                Query.of(visit, "/jobs", "q", "client", "kind", "outcome", "days", "hour", "skip");
+    static JobsPage of(ConsoleRequest visit) {
+        ListFilters query =
+                ListFilters.of(
+                        visit, "/jobs", "q", "client", "kind", "outcome", "days", "hour", "skip");
         long hour = hour(query);
         var search =
                 new JobSearchApi.Search(
@@ -36,11 +37,11 @@ public record JobsPage(Query query, JobSearchApi.Found found) {
                         .value());
     }
 
-    private static long hour(Query query) {
+    private static long hour(ListFilters query) {
         return query.number("hour", 0, Long.MAX_VALUE / 2);
     }
 
-    private static long days(Query query) {
+    private static long days(ListFilters query) {
         return Math.max(1, query.number("days", 1, HistoryApi.Period.MOST_DAYS));
     }
 
@@ -52,11 +53,11 @@ public record JobsPage(Query query, JobSearchApi.Found found) {
     /** The time that the list is of. */
     public String period() {
         if (hour(query) > 0) {
-            return "in the hour from " + Words.date(Moment.of(hour(query)));
+            return "in the hour from " + PageFormat.date(Moment.of(hour(query)));
         }
         Moment since = found.keptSince();
         return since != null
-                ? "since " + Words.date(since)
+                ? "since " + PageFormat.date(since)
                 : days() == 1 ? "in the last 24 hours" : "in the last " + days() + " days";
     }
 
@@ -78,9 +79,9 @@ public record JobsPage(Query query, JobSearchApi.Found found) {
                         ? "No " + jobs
                         : failed == 0
                                 ? "No " + jobs + " failed"
-                                : Words.count(failed)
+                                : PageFormat.count(failed)
                                         + " of "
-                                        + Words.count(all(), jobs)
+                                        + PageFormat.count(all(), jobs)
                                         + " failed")
                 + " "
                 + period();

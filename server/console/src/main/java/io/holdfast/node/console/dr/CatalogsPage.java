@@ -2,7 +2,7 @@ package io.holdfast.node.console.dr;
 
 import io.holdfast.node.api.StatusView.CatalogState;
 import io.holdfast.node.api.StatusView.Need;
-import io.holdfast.web.page.Words;
+import io.holdfast.web.page.PageFormat;
 import java.util.List;
 import java.util.Map;
 import java.util.stream.Collectors;
@@ -24,11 +24,11 @@ public record CatalogsPage(List<CatalogState> catalogs, List<Need> needs) {
     }
 
     /** The state in a sentence. */
-    public Head head() {
+    public PageHeadline head() {
         String what =
                 "A catalog lists what was backed up, when, and where it lies. It knows no names of files.";
         if (catalogs.isEmpty()) {
-            return new Head("This node knows of no catalog", what);
+            return new PageHeadline("This node knows of no catalog", what);
         }
         List<String> silent =
                 catalogs.stream()
@@ -36,12 +36,12 @@ public record CatalogsPage(List<CatalogState> catalogs, List<Need> needs) {
                         .map(c -> c.name() + " at " + c.site())
                         .toList();
         if (!silent.isEmpty()) {
-            return new Head(
-                    "No answer from catalog " + Checks.some(silent),
+            return new PageHeadline(
+                    "No answer from catalog " + FailoverChecklists.some(silent),
                     "Start the node that serves it. It then fetches what it has missed.");
         }
         if (!needs.isEmpty()) {
-            return new Head("The catalogs answer, but need somebody", what);
+            return new PageHeadline("The catalogs answer, but need somebody", what);
         }
         // Several catalogs of local may have one database at DR.
         Map<String, Long> bySite =
@@ -57,14 +57,14 @@ public record CatalogsPage(List<CatalogState> catalogs, List<Need> needs) {
                                         Collectors.summingLong(CatalogState::pieces)));
         long local = bySite.getOrDefault("local", 0L);
         Long dr = bySite.get("dr");
-        return new Head(
+        return new PageHeadline(
                 "The catalogs list "
-                        + Words.count(local, "backup")
+                        + PageFormat.count(local, "backup")
                         + (dr == null
                                 ? ", at local only"
                                 : dr == local
                                         ? " at each site"
-                                        : " at local, and " + Words.count(dr) + " at DR"),
+                                        : " at local, and " + PageFormat.count(dr) + " at DR"),
                 what);
     }
 }

@@ -2,8 +2,8 @@ package io.holdfast.node.console.dr;
 
 import io.holdfast.node.api.StatusView.Member;
 import io.holdfast.node.api.StatusView.Need;
-import io.holdfast.web.model.Sites;
-import io.holdfast.web.page.Words;
+import io.holdfast.web.model.SiteStatusSummary;
+import io.holdfast.web.page.PageFormat;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Objects;
@@ -14,7 +14,7 @@ import java.util.Objects;
  * @param members local's first, the witness last
  * @param needs those about nodes and sites are kept
  */
-public record ClusterPage(Sites sites, List<Member> members, List<Need> needs) {
+public record ClusterPage(SiteStatusSummary sites, List<Member> members, List<Need> needs) {
     private static final List<String> ORDER = List.of("local", "dr", "witness");
 
     /** Sorts and picks. */
@@ -33,7 +33,7 @@ public record ClusterPage(Sites sites, List<Member> members, List<Need> needs) {
     }
 
     /** The state in a sentence. */
-    public Head head() {
+    public PageHeadline head() {
         List<String> silent =
                 members.stream().filter(m -> !m.reachable()).map(Member::node).toList();
         String title =
@@ -52,9 +52,9 @@ public record ClusterPage(Sites sites, List<Member> members, List<Need> needs) {
                 };
         long versions =
                 members.stream().map(Member::version).filter(Objects::nonNull).distinct().count();
-        return new Head(
+        return new PageHeadline(
                 title,
-                Sites.title(sites.active())
+                SiteStatusSummary.title(sites.active())
                         + " is "
                         + sites.is(sites.active())
                         + ", in epoch "
@@ -62,7 +62,7 @@ public record ClusterPage(Sites sites, List<Member> members, List<Need> needs) {
                         + "."
                         + (versions > 1
                                 ? " The nodes run "
-                                        + Words.count(versions, "version")
+                                        + PageFormat.count(versions, "version")
                                         + " of Holdfast."
                                 : ""));
     }

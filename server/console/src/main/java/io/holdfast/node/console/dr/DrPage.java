@@ -9,9 +9,9 @@ import io.holdfast.node.api.Sizes;
 import io.holdfast.node.api.StandingView;
 import io.holdfast.node.api.StatusView;
 import io.holdfast.node.api.SwitchoverView;
-import io.holdfast.web.model.Sites;
-import io.holdfast.web.model.Sites.Phase;
-import io.holdfast.web.page.Words;
+import io.holdfast.web.model.SiteStatusSummary;
+import io.holdfast.web.model.SiteStatusSummary.Phase;
+import io.holdfast.web.page.PageFormat;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Objects;
@@ -28,164 +28,172 @@ import org.jspecify.annotations.Nullable;
  * @param steps of that
  */
 public record DrPage(
-        Sites sites,
-        Asked<OutlookView> outlook,
-        List<Check> ahead,
-        Asked<LossLedgerView> ledger,
-        Asked<ReconcileView> report,
-        Optional<Errand.Run<SwitchoverView>> move,
-        List<Check> steps,
-        Optional<Errand.Run<RehearsalView>> rehearsal) {
+        SiteStatusSummary sites,
+        AnswerOrError<OutlookView> outlook,
+        List<ChecklistItem> ahead,
+        AnswerOrError<LossLedgerView> ledger,
+        AnswerOrError<ReconcileView> report,
+        Optional<BackgroundTask.Run<SwitchoverView>> move,
+        List<ChecklistItem> steps,
+        Optional<BackgroundTask.Run<RehearsalView>> rehearsal) {
     /** The state in a sentence, and what follows from it. */
-    public Head head() {
-        String active = Sites.name(sites.active());
-        String passive = Sites.name(sites.passive());
-        String other = Sites.title(sites.passive());
+    public PageHeadline head() {
+        String active = SiteStatusSummary.name(sites.active());
+        String passive = SiteStatusSummary.name(sites.passive());
+        String other = SiteStatusSummary.title(sites.passive());
         if (moved().isPresent() && sites.hasLeader()) {
-            return new Head(
+            return new PageHeadline(
                     sites.atDr() ? "The cluster has moved to DR" : "The cluster is home again",
-                    "The move has lost nothing. " + Sites.title(sites.active()) + " is active.");
+                    "The move has lost nothing. "
+                            + SiteStatusSummary.title(sites.active())
+                            + " is active.");
         }
         return switch (isMoving() ? Phase.MOVING : sites.phase()) {
             case MOVING ->
-                    new Head(
+                    new PageHeadline(
                             "The active site is being changed …",
                             "No new job starts meanwhile. It goes on if you leave this page.");
             case ACTIVE_SILENT ->
-                    new Head(
+                    new PageHeadline(
                             "The " + active + " site does not answer",
                             "It is the active one, and silent for "
                                     + sites.silence(sites.active())
                                     + ". Start it again; if it is lost, take over.");
             case WAITS ->
-                    new Head(
-                            Sites.title(sites.active()) + " waits to hear from " + passive,
+                    new PageHeadline(
+                            SiteStatusSummary.title(sites.active())
+                                    + " waits to hear from "
+                                    + passive,
                             "It starts no job until it knows that "
                                     + passive
                                     + " has not taken over. Start a node there.");
             case NO_LEADER ->
-                    new Head(
+                    new PageHeadline(
                             "No node at " + active + " gives orders",
                             "After a start or a move that takes seconds. If it lasts, start the nodes that do not answer.");
             case ONE_SITE ->
-                    new Head(
+                    new PageHeadline(
                             "This cluster has one site, and is lost with it",
                             "Add a DR site: it receives all that was backed up so far, while backups go on.");
             case ALONE ->
                     sites.atDr()
-                            ? new Head(
+                            ? new PageHeadline(
                                     "Running from the DR site" + since(),
                                     "Local does not answer. What is backed up now is only at DR.")
-                            : new Head(
+                            : new PageHeadline(
                                     "The DR site does not answer",
                                     "Take nothing over: local goes on. What is backed up now is only at local, until DR is started again.");
             case RETURNING ->
-                    new Head(
+                    new PageHeadline(
                             other
                                     + (sites.view().change() == null || sites.tookOver()
                                             ? " is back, and is being merged"
                                             : " joins as the standby"),
                             "It can give no orders. The backups that only it had come over by themselves.");
             case UNSIGNED ->
-                    new Head(
+                    new PageHeadline(
                             other + " is back, with changes to look at",
                             "They never reached "
                                     + active
                                     + ". Apply those that you want, then sign the report.");
             case CATCHING_UP ->
-                    new Head(other + " is catching up", "By itself. Only what is missing moves.");
+                    new PageHeadline(
+                            other + " is catching up", "By itself. Only what is missing moves.");
             case LEVEL -> sites.atDr() ? readyForHome() : ready();
         };
     }
 
-    private Head readyForHome() {
-        return new Head(
+    private PageHeadline readyForHome() {
+        return new PageHeadline(
                 sites.tookOver()
                         ? "Local is back, and can take over again"
                         : "Running from the DR site" + since(),
                 (sites.view().backupsAtRisk() == 0
                                 ? "Local has caught up."
                                 : "Not at both sites yet: "
-                                        + Words.count(sites.view().backupsAtRisk(), "backup")
+                                        + PageFormat.count(sites.view().backupsAtRisk(), "backup")
                                         + ".")
                         + " Going home loses nothing.");
     }
 
-    private Head ready() {
+    private PageHeadline ready() {
         if (outlook.known().isEmpty()) {
-            return new Head("The DR site is in sync", "It acknowledges each change of the record.");
+            return new PageHeadline(
+                    "The DR site is in sync", "It acknowledges each change of the record.");
         }
-        Optional<Check> bad = ahead.stream().filter(c -> c.tone().equals("bad")).findFirst();
+        Optional<ChecklistItem> bad =
+                ahead.stream().filter(c -> c.tone().equals("bad")).findFirst();
         if (bad.isPresent()) {
-            return new Head("Not ready to go on at the DR site", bad.get().text() + ".");
+            return new PageHeadline("Not ready to go on at the DR site", bad.get().text() + ".");
         }
         OutlookView known = outlook.known().orElseThrow();
         if (!known.rehearsals().isEmpty()
                 && known.rehearsals().getFirst().verdict() == RehearsalView.Verdict.FAILED) {
-            return new Head(
+            return new PageHeadline(
                     "DR is in sync, but the last rehearsal has failed",
                     known.rehearsals().getFirst().finding());
         }
-        return new Head(
+        return new PageHeadline(
                 "Ready to go on at the DR site"
                         + (known.criticalWaiting().isEmpty()
                                 ? ""
                                 : ", but for "
-                                        + Words.count(
+                                        + PageFormat.count(
                                                 known.criticalWaiting().size(), "critical client")),
                 known.atRisk().isEmpty()
                         ? "Both sites have the same record and backups. A loss of local would cost none of them."
                         : "A loss of local now would cost "
-                                + Words.count(known.atRisk().size(), "job")
+                                + PageFormat.count(known.atRisk().size(), "job")
                                 + ", running or not at DR.");
     }
 
     private String since() {
         StandingView.Change change = sites.view().change();
-        return change == null ? "" : " since " + Words.date(change.at());
+        return change == null ? "" : " since " + PageFormat.date(change.at());
     }
 
     /** Whether the active site is being changed, by this console or anybody else. */
     public boolean isMoving() {
-        return move.filter(Errand.Run::running).isPresent() || sites.phase() == Phase.MOVING;
+        return move.filter(BackgroundTask.Run::running).isPresent()
+                || sites.phase() == Phase.MOVING;
     }
 
     /** Whether something is under way that is worth a look each second. */
     public boolean isBusy() {
-        return isMoving() || rehearsal.filter(Errand.Run::running).isPresent();
+        return isMoving() || rehearsal.filter(BackgroundTask.Run::running).isPresent();
     }
 
     /** The answer to the move, as long as its epoch lasts. */
     public Optional<SwitchoverView> moved() {
-        return move.map(Errand.Run::result)
+        return move.map(BackgroundTask.Run::result)
                 .filter(done -> done.epoch().equals(sites.view().epoch()));
     }
 
     /** Why the move has not succeeded. */
     public @Nullable ApiException moveError() {
-        return move.map(Errand.Run::error).orElse(null);
+        return move.map(BackgroundTask.Run::error).orElse(null);
     }
 
     /** From DR to local: what is done, what is due, and what comes then. */
-    public List<Check> wayHome() {
+    public List<ChecklistItem> wayHome() {
         Phase phase = sites.phase();
         StandingView.Change change = sites.view().change();
         boolean back = sites.linked();
         boolean level = back && sites.inSync() && phase != Phase.RETURNING;
-        List<Check> way = new ArrayList<>();
+        List<ChecklistItem> way = new ArrayList<>();
         way.add(
-                new Check(
+                new ChecklistItem(
                         "good",
                         "DR has taken over",
                         "",
                         change == null
                                 ? ""
-                                : Words.exact(change.at())
+                                : PageFormat.exact(change.at())
                                         + (change.kind().equals("AUTOMATIC")
                                                 ? ", by itself"
                                                 : ", by " + change.who())));
         way.add(
-                new Check(
+                new ChecklistItem(
                         back ? "good" : "now",
                         "Start the nodes of local",
                         "",
@@ -193,7 +201,7 @@ public record DrPage(
                                 ? ""
                                 : "Switch their machines on, as they are. They learn that DR is active, and give no orders: you need not keep them apart."));
         way.add(
-                new Check(
+                new ChecklistItem(
                         level ? "good" : back ? "now" : "wait",
                         "Merge and catch up",
                         report.known()
@@ -205,10 +213,12 @@ public record DrPage(
                                 .orElse(""),
                         level ? "" : "By itself. Only what is missing moves."));
         if (sites.view().needsSignature()) {
-            way.add(new Check("now", "Look at the changes of local, and sign", "", "", "#report"));
+            way.add(
+                    new ChecklistItem(
+                            "now", "Look at the changes of local, and sign", "", "", "#report"));
         }
         way.add(
-                new Check(
+                new ChecklistItem(
                         "wait",
                         "Switch over to local",
                         "",
@@ -226,13 +236,13 @@ public record DrPage(
     }
 
     /** What has become of a job of the loss ledger: the tone and text of its badge. */
-    public static Check fate(LossLedgerView.Entry entry) {
+    public static ChecklistItem fate(LossLedgerView.Entry entry) {
         return switch (Objects.requireNonNullElse(entry.resolution(), entry.state())) {
-            case "MERGED" -> new Check("good", "merged", "", "");
-            case "ABORTED", "OPEN" -> new Check("", "unfinished: run it again", "", "");
-            case "LOST" -> new Check("bad", "differs between the sites", "", "");
-            case "UNSEEN" -> new Check("warn", "on its way", "", "");
-            default -> new Check("warn", "only at the lost site", "", "");
+            case "MERGED" -> new ChecklistItem("good", "merged", "", "");
+            case "ABORTED", "OPEN" -> new ChecklistItem("", "unfinished: run it again", "", "");
+            case "LOST" -> new ChecklistItem("bad", "differs between the sites", "", "");
+            case "UNSEEN" -> new ChecklistItem("warn", "on its way", "", "");
+            default -> new ChecklistItem("warn", "only at the lost site", "", "");
         };
     }
 }

@@ -9,12 +9,12 @@ import io.holdfast.node.api.RehearsalView;
 import io.holdfast.node.api.Requests;
 import io.holdfast.node.api.StatusView;
 import io.holdfast.node.api.SwitchoverView;
-import io.holdfast.node.console.Visit;
+import io.holdfast.node.console.ConsoleRequest;
 import io.holdfast.standard.Permission;
 import io.holdfast.standard.Resource;
-import io.holdfast.web.model.Sites;
-import io.holdfast.web.page.Links;
-import io.holdfast.web.page.Pages;
+import io.holdfast.web.model.SiteStatusSummary;
+import io.holdfast.web.page.PageController;
+import io.holdfast.web.page.PageLinks;
 import io.micronaut.http.HttpResponse;
 import io.micronaut.http.annotation.Get;
 import io.micronaut.http.annotation.Post;
@@ -24,38 +24,40 @@ import java.util.Optional;
 import java.util.UUID;
 import java.util.stream.Stream;
 
-/** Would it work now, what was lost, and the way home. */
-@Pages
+/** Serves the pages for DR readiness, data loss and failback. */
+@PageController
 class DrPages {
     private static final Duration FRESH = Duration.ofSeconds(1);
     private static final int SAMPLES = 3;
 
-    private final Errand<SwitchoverView> switchover = new Errand<>();
-    private final Errand<RehearsalView> rehearsal = new Errand<>();
+    private final BackgroundTask<SwitchoverView> switchover = new BackgroundTask<>();
+    private final BackgroundTask<RehearsalView> rehearsal = new BackgroundTask<>();
 
     @Get("/dr")
-    HttpResponse<?> show(Visit visit) {
+    HttpResponse<?> show(ConsoleRequest visit) {
         boolean seesAll = visit.rights().may(Permission.VIEW);
-        Optional<Errand.Run<SwitchoverView>> move =
+        Optional<BackgroundTask.Run<SwitchoverView>> move =
                 switchover.shown(visit.field("move")).filter(_ -> seesAll);
-        Sites sites = visit.sites();
+        SiteStatusSummary sites = visit.sites();
         boolean loss =
                 sites.tookOver()
                         || sites.view().needsSignature()
                         || visit.field("show").equals("loss");
-        Asked<LossLedgerView> ledger = loss ? Asked.of(visit.api()::lossLedger) : Asked.not();
-        Asked<ReconcileView> report =
+        AnswerOrError<LossLedgerView> ledger =
+                loss ? AnswerOrError.of(visit.api()::lossLedger) : AnswerOrError.not();
+        AnswerOrError<ReconcileView> report =
                 loss && sites.linked()
-                        ? Asked.of(() ->
+                        ? AnswerOrError.of(() ->
                                 visit.recent(
                                                 "reconcile " + sites.phase(),
                                                 FRESH,
                                                 NodeApi::reconcileReport)
                                         .value())
-                        : Asked.not();
-        Optional<Errand.Run<RehearsalView>> rehearsing =
+                        : AnswerOrError.not();
+        Optional<BackgroundTask.Run<RehearsalView>> rehearsing =
                 rehearsal.shown(visit.field("rehearsal")).filter(_ -> seesAll);
-        Asked<OutlookView> outlook = sites.hasOneSite() ? Asked.not() : outlook(visit);
+        AnswerOrError<OutlookView> outlook =
+                sites.hasOneSite() ? AnswerOrError.not() : outlook(visit);
         return visit.page(
                 "dr/dr",
                 new DrPage(
@@ -65,27 +67,27 @@ class DrPages {
                         ledger,
                         report,
                         move,
-                        Checks.steps(move, SwitchoverView::steps, visit.api()),
+                        FailoverChecklists.steps(move, SwitchoverView::steps, visit.api()),
                         rehearsing));
     }
 
-    static Asked<OutlookView> outlook(Visit visit) {
-        return Asked.of(() ->
+    static AnswerOrError<OutlookView> outlook(ConsoleRequest visit) {
+        return AnswerOrError.of(() ->
                 visit.recent("outlook " + visit.sites().view().epoch(), FRESH, NodeApi::outlook)
                         .value());
     }
 
-    static List<Check> ahead(Visit visit, Asked<OutlookView> outlook) {
-        Asked<StatusView> asked = Asked.of(visit::status);
+    static List<ChecklistItem> ahead(ConsoleRequest visit, AnswerOrError<OutlookView> outlook) {
+        AnswerOrError<StatusView> asked = AnswerOrError.of(visit::status);
         StatusView status = asked.value();
         OutlookView known = outlook.value();
         return status != null && known != null
-                ? Checks.ahead(
+                ? FailoverChecklists.ahead(
                         visit.sites(), known, status.stores(), status.catalogs(), status.needs())
                 : Stream.of(outlook, asked)
                         .flatMap(a -> Stream.ofNullable(a.error()))
                         .map(e ->
-                                new Check(
+                                new ChecklistItem(
                                         "warn",
                                         "That cannot be shown",
                                         "",
@@ -94,17 +96,17 @@ class DrPages {
     }
 
     @Post("/dr/switchover")
-    HttpResponse<?> switchOver(Visit visit) {
-        Forms.require(visit, Permission.MOVE);
-        if (!Forms.confirms(visit, visit.sites().view().name())) {
+    HttpResponse<?> switchOver(ConsoleRequest visit) {
+        DrFormSupport.require(visit, Permission.MOVE);
+        if (!DrFormSupport.confirms(visit, visit.sites().view().name())) {
             return visit.go("/dr?show=move&wrong=word#move");
         }
-        if (!Forms.isOfNow(visit)) {
+        if (!DrFormSupport.isOfNow(visit)) {
             return visit.go(
-                    Links.to(
+                    PageLinks.to(
                             "/dr",
                             "move",
-                            switchover.newest().map(Errand.Run::id).orElse(null),
+                            switchover.newest().map(BackgroundTask.Run::id).orElse(null),
                             "wrong",
                             "epoch"));
         }
@@ -117,13 +119,13 @@ class DrPages {
                         id ->
                                 api.switchover(
                                         new Requests.Switchover(
-                                                to, name, Forms.REASON, id, null, null)));
-        return visit.go(Links.to("/dr", "move", move));
+                                                to, name, DrFormSupport.REASON, id, null, null)));
+        return visit.go(PageLinks.to("/dr", "move", move));
     }
 
     @Post("/dr/report/{item}/{version}")
-    HttpResponse<?> apply(Visit visit, UUID item, long version) {
-        Forms.require(visit, Permission.MOVE);
+    HttpResponse<?> apply(ConsoleRequest visit, UUID item, long version) {
+        DrFormSupport.require(visit, Permission.MOVE);
         ReconcileView.Setting made =
                 visit.api()
                         .reconcileApply(new Requests.Reapply(item, version, visit.name()))
@@ -134,31 +136,31 @@ class DrPages {
     }
 
     @Post("/dr/sign")
-    HttpResponse<?> sign(Visit visit) {
-        Forms.require(visit, Permission.MOVE);
-        if (!Forms.confirms(visit, visit.sites().view().name())) {
+    HttpResponse<?> sign(ConsoleRequest visit) {
+        DrFormSupport.require(visit, Permission.MOVE);
+        if (!DrFormSupport.confirms(visit, visit.sites().view().name())) {
             return visit.go("/dr?wrong=word#report");
         }
-        if (!Forms.isOfNow(visit)) {
+        if (!DrFormSupport.isOfNow(visit)) {
             return visit.go("/dr?wrong=epoch#report");
         }
 
-        visit.api().reconcileSign(new Requests.Sign(visit.name(), Forms.REASON, null));
+        visit.api().reconcileSign(new Requests.Sign(visit.name(), DrFormSupport.REASON, null));
         return visit.done("/dr", "The report is signed");
     }
 
     @Post("/dr/rehearse")
-    HttpResponse<?> rehearse(Visit visit) {
-        Forms.require(visit, Permission.MOVE);
+    HttpResponse<?> rehearse(ConsoleRequest visit) {
+        DrFormSupport.require(visit, Permission.MOVE);
         NodeApi api = visit.api();
         UUID run =
                 rehearsal.begin(
                         visit.now(), id -> api.rehearse(new Requests.Rehearsal(SAMPLES, id)));
-        return visit.go(Links.to("/dr", "rehearsal", run) + "#rehearsals");
+        return visit.go(PageLinks.to("/dr", "rehearsal", run) + "#rehearsals");
     }
 
     @Get("/dr/rehearsals/{id}")
-    HttpResponse<?> report(Visit visit, UUID id) {
+    HttpResponse<?> report(ConsoleRequest visit, UUID id) {
         return visit.page(
                 "dr/rehearsal",
                 visit.api().resources(Resource.Type.REHEARSAL.word()).stream()

@@ -9,7 +9,7 @@ import io.holdfast.node.api.Sizes;
 import io.holdfast.node.api.StatusView.Need;
 import io.holdfast.node.api.StatusView.Store;
 import io.holdfast.node.api.StoreForecast;
-import io.holdfast.web.page.Words;
+import io.holdfast.web.page.PageFormat;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.HashSet;
@@ -28,12 +28,12 @@ import java.util.Set;
 public record StoragePage(
         List<Store> stores,
         List<Need> needs,
-        Asked<List<ResourceView>> devices,
-        Asked<GcView> gc,
-        Asked<List<EndingView>> endings,
-        Asked<List<HoldView>> holds,
-        Asked<List<StoreForecast>> forecasts,
-        Asked<HistoryView> history) {
+        AnswerOrError<List<ResourceView>> devices,
+        AnswerOrError<GcView> gc,
+        AnswerOrError<List<EndingView>> endings,
+        AnswerOrError<List<HoldView>> holds,
+        AnswerOrError<List<StoreForecast>> forecasts,
+        AnswerOrError<HistoryView> history) {
     private static final int BIGGEST = 10;
     private static final Set<String> KINDS =
             Set.of(
@@ -59,17 +59,18 @@ public record StoragePage(
     }
 
     /** The state in a sentence. */
-    public Head head() {
+    public PageHeadline head() {
         if (stores.isEmpty()) {
-            return new Head("This node knows of no store", "A device says where backups go.");
+            return new PageHeadline(
+                    "This node knows of no store", "A device says where backups go.");
         }
         List<String> silent = stores.stream().filter(s -> !s.reachable()).map(Store::site).toList();
         if (!silent.isEmpty()) {
-            return new Head(
+            return new PageHeadline(
                     "No answer from "
                             + (silent.size() == 1 ? "the store" : silent.size() + " stores")
                             + " at "
-                            + Checks.some(silent),
+                            + FailoverChecklists.some(silent),
                     "Start the node that serves it. If its disks are lost while its site is active, use the other site's store.");
         }
         Store tightest =
@@ -80,11 +81,11 @@ public record StoragePage(
                         + Sizes.of(tightest.freeBytes())
                         + " more";
         if (!needs.isEmpty()) {
-            return new Head(
+            return new PageHeadline(
                     has("damage") ? "A store is damaged" : "The stores need somebody",
                     "At " + tightest.site() + ": " + room + ".");
         }
-        return new Head(
+        return new PageHeadline(
                 room,
                 (stores.size() > 1 ? "That is the store with the least room. " : "")
                         + "Each store reads itself through once a month; none has told of damage.");
@@ -149,35 +150,36 @@ public record StoragePage(
     }
 
     /** How the collection stands: what it waits for, and a line for each store. */
-    public static List<Check> collection(GcView gc) {
-        List<Check> lines = new ArrayList<>();
+    public static List<ChecklistItem> collection(GcView gc) {
+        List<ChecklistItem> lines = new ArrayList<>();
         gc.waits()
-                .forEach(
-                        why -> lines.add(new Check("wait", "Nothing is deleted for now", "", why)));
+                .forEach(why ->
+                        lines.add(
+                                new ChecklistItem("wait", "Nothing is deleted for now", "", why)));
         for (GcView.Store store : gc.stores()) {
             String name = "Store " + store.endpoint() + " at " + store.site();
             long marked = store.marks().stream().mapToLong(GcView.Mark::bytes).sum();
             String figure = marked == 0 ? "" : Sizes.of(marked);
             if (!store.reachable()) {
-                lines.add(new Check("bad", name + " does not answer", "", ""));
+                lines.add(new ChecklistItem("bad", name + " does not answer", "", ""));
             } else if (!store.freezes().isEmpty()) {
                 lines.add(
-                        new Check(
+                        new ChecklistItem(
                                 "wait",
                                 name + " deletes nothing for now",
                                 figure,
                                 String.join("; ", store.freezes())));
             } else if (marked > 0) {
                 lines.add(
-                        new Check(
+                        new ChecklistItem(
                                 "wait",
                                 name + " has found what nobody needs",
                                 figure,
                                 "It goes when it has been found twice, "
-                                        + Words.span((double) store.graceSeconds())
+                                        + PageFormat.span((double) store.graceSeconds())
                                         + " apart."));
             } else {
-                lines.add(new Check("good", name + " has nothing marked to go", "", ""));
+                lines.add(new ChecklistItem("good", name + " has nothing marked to go", "", ""));
             }
         }
         return lines;

@@ -4,14 +4,14 @@ import io.holdfast.node.api.ApiException;
 import io.holdfast.node.api.FailoverView;
 import io.holdfast.node.api.PreflightView;
 import io.holdfast.node.api.StandingView;
-import io.holdfast.web.model.Sites;
+import io.holdfast.web.model.SiteStatusSummary;
 import java.util.List;
 import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The page for three in the morning. Its state is the cluster's, not a browser's: a reload, a second person and the command line all
- * lead to the same one. Pure.
+ * The page that guides an emergency failover. Its state is the cluster's, not a browser's: a reload, a second person and the command line
+ * all lead to the same one. Pure.
  *
  * @param move the takeover that this console has begun
  * @param insists whether the person has asked to take over from a site that answers
@@ -20,13 +20,13 @@ import org.jspecify.annotations.Nullable;
  * @param steps of the move
  */
 public record TakeoverPage(
-        Sites sites,
-        Asked<PreflightView> preflight,
-        Optional<Errand.Run<FailoverView>> move,
+        SiteStatusSummary sites,
+        AnswerOrError<PreflightView> preflight,
+        Optional<BackgroundTask.Run<FailoverView>> move,
         boolean insists,
         boolean wasLost,
-        List<Check> ahead,
-        List<Check> steps) {
+        List<ChecklistItem> ahead,
+        List<ChecklistItem> steps) {
     /** What is typed in the place of the cluster's name, against the pre-flight's advice. */
     static final String FORCE = "force";
 
@@ -50,7 +50,8 @@ public record TakeoverPage(
 
     /** What the page shows. */
     public State state() {
-        if (move.filter(Errand.Run::running).isPresent() || Sites.takesOver(sites.here())) {
+        if (move.filter(BackgroundTask.Run::running).isPresent()
+                || SiteStatusSummary.takesOver(sites.here())) {
             return State.RUNNING;
         }
         if (done().isPresent()) {
@@ -72,26 +73,26 @@ public record TakeoverPage(
 
     /** The state in a sentence. */
     public String title() {
-        String there = "The " + Sites.name(sites.there()) + " site";
+        String there = "The " + SiteStatusSummary.name(sites.there()) + " site";
         return switch (state()) {
             case LOST, NEEDS_FORCE -> there + (sites.linked() ? " is alive" : " does not answer");
             case ANSWERS -> there + (wasLost ? " answers again" : " answers");
             case REFUSED -> "Node " + sites.view().node() + " cannot take over now";
-            case RUNNING -> "Taking over at " + Sites.name(sites.here()) + " …";
-            case DONE -> Sites.title(sites.here()) + " has taken over";
+            case RUNNING -> "Taking over at " + SiteStatusSummary.name(sites.here()) + " …";
+            case DONE -> SiteStatusSummary.title(sites.here()) + " has taken over";
             case NOTHING -> "There is nothing to take over here";
         };
     }
 
     /** The answer to the move, as long as its epoch lasts. */
     public Optional<FailoverView> done() {
-        return move.map(Errand.Run::result)
+        return move.map(BackgroundTask.Run::result)
                 .filter(done -> done.epoch().equals(sites.view().epoch()));
     }
 
     /** Why the move has not succeeded. */
     public @Nullable ApiException error() {
-        return move.map(Errand.Run::error).orElse(null);
+        return move.map(BackgroundTask.Run::error).orElse(null);
     }
 
     /** What has to be typed. */

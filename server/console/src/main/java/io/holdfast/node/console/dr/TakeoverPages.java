@@ -4,11 +4,11 @@ import io.holdfast.node.api.FailoverView;
 import io.holdfast.node.api.NodeApi;
 import io.holdfast.node.api.PreflightView;
 import io.holdfast.node.api.Requests;
-import io.holdfast.node.console.Visit;
+import io.holdfast.node.console.ConsoleRequest;
 import io.holdfast.standard.Permission;
-import io.holdfast.web.model.Sites;
-import io.holdfast.web.page.Links;
-import io.holdfast.web.page.Pages;
+import io.holdfast.web.model.SiteStatusSummary;
+import io.holdfast.web.page.PageController;
+import io.holdfast.web.page.PageLinks;
 import io.micronaut.http.HttpResponse;
 import io.micronaut.http.annotation.Get;
 import io.micronaut.http.annotation.Post;
@@ -19,23 +19,23 @@ import java.util.Optional;
 import java.util.UUID;
 
 /** Takes over at this node's site. Needs no leader, and nothing of the other site. */
-@Pages
+@PageController
 class TakeoverPages {
     private static final Duration LATELY = Duration.ofHours(1);
     private static final Duration FRESH = Duration.ofSeconds(5);
 
-    private final Errand<FailoverView> takeover = new Errand<>();
+    private final BackgroundTask<FailoverView> takeover = new BackgroundTask<>();
     private volatile Instant lost = Instant.EPOCH;
 
     @Get("/takeover")
-    HttpResponse<?> show(Visit visit) {
-        Optional<Errand.Run<FailoverView>> move = takeover.shown(visit.field("move"));
-        Sites sites = visit.sites();
-        if (Sites.isSilent(sites.there())) {
+    HttpResponse<?> show(ConsoleRequest visit) {
+        Optional<BackgroundTask.Run<FailoverView>> move = takeover.shown(visit.field("move"));
+        SiteStatusSummary sites = visit.sites();
+        if (SiteStatusSummary.isSilent(sites.there())) {
             lost = visit.now();
         }
         boolean open =
-                move.filter(Errand.Run::running).isEmpty()
+                move.filter(BackgroundTask.Run::running).isEmpty()
                         && !sites.is(sites.here()).equals("active");
         // A verdict is of no use once a node has come, gone or changed its role.
         String question =
@@ -43,11 +43,11 @@ class TakeoverPages {
                         + sites.here().nodes()
                         + sites.there().nodes()
                         + sites.view().hasRecord();
-        Asked<PreflightView> preflight =
+        AnswerOrError<PreflightView> preflight =
                 open
-                        ? Asked.of(() ->
+                        ? AnswerOrError.of(() ->
                                 visit.recent(question, FRESH, NodeApi::failoverPreflight).value())
-                        : Asked.not();
+                        : AnswerOrError.not();
         return visit.page(
                 "dr/takeover",
                 new TakeoverPage(
@@ -57,20 +57,23 @@ class TakeoverPages {
                         !visit.field("force").isEmpty(),
                         lost.plus(LATELY).isAfter(visit.now()),
                         open ? ahead(visit, sites) : List.of(),
-                        Checks.steps(move, FailoverView::steps, visit.api())));
+                        FailoverChecklists.steps(move, FailoverView::steps, visit.api())));
     }
 
-    private static List<Check> ahead(Visit visit, Sites sites) {
+    private static List<ChecklistItem> ahead(ConsoleRequest visit, SiteStatusSummary sites) {
         if (sites.here().equals(sites.active())) {
             return List.of(
-                    new Check(
+                    new ChecklistItem(
                             "good",
-                            Sites.title(sites.here()) + " goes on alone, with all that it has",
+                            SiteStatusSummary.title(sites.here())
+                                    + " goes on alone, with all that it has",
                             "",
                             ""),
-                    new Check(
+                    new ChecklistItem(
                             "warn",
-                            "If " + Sites.name(sites.there()) + " is active meanwhile, both go on",
+                            "If "
+                                    + SiteStatusSummary.name(sites.there())
+                                    + " is active meanwhile, both go on",
                             "",
                             "When they meet again, one of them is fenced, and its backups are merged."));
         }
@@ -78,18 +81,20 @@ class TakeoverPages {
     }
 
     @Post("/takeover")
-    HttpResponse<?> takeOver(Visit visit) {
-        Forms.require(visit, Permission.MOVE);
+    HttpResponse<?> takeOver(ConsoleRequest visit) {
+        DrFormSupport.require(visit, Permission.MOVE);
         boolean force = !visit.field("force").isEmpty();
-        if (!Forms.confirms(visit, force ? TakeoverPage.FORCE : visit.sites().view().name())) {
-            return visit.go(Links.to("/takeover", "force", visit.field("force"), "wrong", "word"));
-        }
-        if (!Forms.isOfNow(visit)) {
+        if (!DrFormSupport.confirms(
+                visit, force ? TakeoverPage.FORCE : visit.sites().view().name())) {
             return visit.go(
-                    Links.to(
+                    PageLinks.to("/takeover", "force", visit.field("force"), "wrong", "word"));
+        }
+        if (!DrFormSupport.isOfNow(visit)) {
+            return visit.go(
+                    PageLinks.to(
                             "/takeover",
                             "move",
-                            takeover.newest().map(Errand.Run::id).orElse(null),
+                            takeover.newest().map(BackgroundTask.Run::id).orElse(null),
                             "wrong",
                             "epoch"));
         }
@@ -98,12 +103,15 @@ class TakeoverPages {
         UUID move =
                 takeover.begin(
                         visit.now(),
-                        id -> api.failover(new Requests.Failover(force, name, Forms.REASON, id)));
-        return visit.go(Links.to("/takeover", "move", move));
+                        id ->
+                                api.failover(
+                                        new Requests.Failover(
+                                                force, name, DrFormSupport.REASON, id)));
+        return visit.go(PageLinks.to("/takeover", "move", move));
     }
 
     @Get("/takeover/later")
-    HttpResponse<?> later(Visit visit) {
-        return visit.go("/").cookie(TakeoverDetour.later(visit));
+    HttpResponse<?> later(ConsoleRequest visit) {
+        return visit.go("/").cookie(TakeoverRedirect.later(visit));
     }
 }

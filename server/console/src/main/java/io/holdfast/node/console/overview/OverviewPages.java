@@ -9,11 +9,11 @@ import io.holdfast.node.api.Requests;
 import io.holdfast.node.api.ResourceView;
 import io.holdfast.node.api.StatusView;
 import io.holdfast.node.client.RehearsalReports;
-import io.holdfast.node.console.Aged;
-import io.holdfast.node.console.Visit;
+import io.holdfast.node.console.CachedAnswer;
+import io.holdfast.node.console.ConsoleRequest;
 import io.holdfast.standard.Permission;
 import io.holdfast.standard.Resource;
-import io.holdfast.web.page.Pages;
+import io.holdfast.web.page.PageController;
 import io.micronaut.http.HttpResponse;
 import io.micronaut.http.annotation.Get;
 import java.time.Duration;
@@ -23,13 +23,13 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.function.Supplier;
 
-/** Serves the {@link Overview}. A part that cannot be had is named, and the others are shown. */
-@Pages
+/** Serves the {@link OverviewPage}. A part that cannot be had is named, and the others are shown. */
+@PageController
 class OverviewPages {
     private static final int RUNNING = 8;
 
     @Get("/")
-    HttpResponse<?> overview(Visit visit) {
+    HttpResponse<?> overview(ConsoleRequest visit) {
         StatusView status = visit.status();
         if (status.clients().isEmpty()
                 && status.leader() != null
@@ -40,7 +40,7 @@ class OverviewPages {
         Set<String> unknown = new LinkedHashSet<>();
         return visit.page(
                 "overview/overview",
-                new Overview(
+                new OverviewPage(
                         status,
                         ask(
                                 unknown,
@@ -89,7 +89,7 @@ class OverviewPages {
                         .map(ResourceView::toResource));
     }
 
-    private static <T> Optional<T> ask(Set<String> unknown, Supplier<Aged<T>> question) {
+    private static <T> Optional<T> ask(Set<String> unknown, Supplier<CachedAnswer<T>> question) {
         try {
             return Optional.of(question.get().value());
         } catch (ApiException e) {

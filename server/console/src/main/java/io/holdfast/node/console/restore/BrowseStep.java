@@ -5,10 +5,10 @@ import io.holdfast.node.api.CatalogApi;
 import io.holdfast.node.api.EntryView;
 import io.holdfast.node.api.FoundView;
 import io.holdfast.node.api.PieceView;
-import io.holdfast.web.model.JobStep;
-import io.holdfast.web.model.Selection;
-import io.holdfast.web.page.Links;
-import io.holdfast.web.page.Words;
+import io.holdfast.web.model.RestoreJobStep;
+import io.holdfast.web.model.RestoreSelection;
+import io.holdfast.web.page.PageFormat;
+import io.holdfast.web.page.PageLinks;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.stream.Stream;
@@ -27,7 +27,7 @@ import org.jspecify.annotations.Nullable;
  * @param error why there are no entries
  */
 public record BrowseStep(
-        OwnClients clients,
+        RestorableClients clients,
         PieceView piece,
         String path,
         String via,
@@ -91,9 +91,9 @@ public record BrowseStep(
         }
         String listed = entries.getFirst().path();
         return path.equals(piece.root())
-                ? listed.equals(Selection.name(path))
+                ? listed.equals(RestoreSelection.name(path))
                         && versions().stream().noneMatch(FoundView.Version::folder)
-                : listed.equals(Selection.below(piece.root(), path));
+                : listed.equals(RestoreSelection.below(piece.root(), path));
     }
 
     /** Whether no agent has opened the backup. */
@@ -106,23 +106,23 @@ public record BrowseStep(
         return entries.stream()
                 .filter(entry -> !entry.tellsOfMore())
                 .skip(skip)
-                .limit(JobStep.ROWS)
+                .limit(RestoreJobStep.ROWS)
                 .toList();
     }
 
     /** Which of the entries these are. */
     public String range() {
         boolean cut = !entries.isEmpty() && entries.getLast().tellsOfMore();
-        return (entries.size() > JobStep.ROWS
+        return (entries.size() > RestoreJobStep.ROWS
                         ? (skip + 1) + " to " + (skip + rows().size()) + " of "
                         : "")
                 + (cut ? "more than " : "")
-                + Words.count(entries.size() - (cut ? 1 : 0), "item");
+                + PageFormat.count(entries.size() - (cut ? 1 : 0), "item");
     }
 
     /** The page with the next entries; empty on the last. */
     public String nextLink() {
-        long next = (long) skip + JobStep.ROWS;
+        long next = (long) skip + RestoreJobStep.ROWS;
         return next < entries.size() && !entries.get((int) next).tellsOfMore()
                 ? link(path) + "&skip=" + next
                 : "";
@@ -132,8 +132,8 @@ public record BrowseStep(
     public List<String> above() {
         List<String> folders = new ArrayList<>();
         for (String at = path;
-                !Selection.below(piece.root(), at).isEmpty() && folders.size() < 20; ) {
-            at = Selection.parent(at);
+                !RestoreSelection.below(piece.root(), at).isEmpty() && folders.size() < 20; ) {
+            at = RestoreSelection.parent(at);
             folders.addFirst(at);
         }
         return folders;
@@ -141,6 +141,6 @@ public record BrowseStep(
 
     /** The page of another path in this backup. */
     public String link(String other) {
-        return Links.to("/restore", "piece", piece.piece(), "path", other, "via", via);
+        return PageLinks.to("/restore", "piece", piece.piece(), "path", other, "via", via);
     }
 }

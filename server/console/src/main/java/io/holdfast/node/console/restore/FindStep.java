@@ -2,8 +2,8 @@ package io.holdfast.node.console.restore;
 
 import io.holdfast.node.api.ApiException;
 import io.holdfast.node.api.FoundView;
-import io.holdfast.web.page.Links;
-import io.holdfast.web.page.Words;
+import io.holdfast.web.page.PageFormat;
+import io.holdfast.web.page.PageLinks;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;
@@ -18,7 +18,7 @@ import org.jspecify.annotations.Nullable;
  * @param found null before a search, and with an error
  */
 public record FindStep(
-        OwnClients clients,
+        RestorableClients clients,
         String pattern,
         String client,
         @Nullable FoundView found,
@@ -38,7 +38,7 @@ public record FindStep(
                     + pattern
                     + (found.gaps().isEmpty() ? "" : " in what could be searched");
         }
-        return Words.count(found.paths())
+        return PageFormat.count(found.paths())
                 + " found"
                 + (found.gaps().isEmpty() ? "" : " in what could be searched");
     }
@@ -49,19 +49,23 @@ public record FindStep(
                 new ArrayList<>(
                         client.isEmpty() ? List.of("find") : List.of("find", "--client", client));
         words.addAll(pattern.startsWith("-") ? List.of("--", pattern) : List.of(pattern));
-        return Links.command(words.toArray(String[]::new));
+        return PageLinks.command(words.toArray(String[]::new));
     }
 
     /** The page with the versions of a hit. */
     public static String link(FoundView.Hit hit) {
-        return Links.to("/restore", "piece", hit.versions().getFirst().piece(), "path", hit.path());
+        return PageLinks.to(
+                "/restore", "piece", hit.versions().getFirst().piece(), "path", hit.path());
     }
 
     /** An SVG path with a mark for each of the last 90 days that brought a version. */
     public static String marks(FoundView.Hit hit, Instant now) {
         return hit.versions().stream()
                 .map(version ->
-                        Math.max(0, Duration.between(Words.instant(version.first()), now).toDays()))
+                        Math.max(
+                                0,
+                                Duration.between(PageFormat.instant(version.first()), now)
+                                        .toDays()))
                 .filter(days -> days < DAYS)
                 .distinct()
                 .map(days -> "M" + 2 * (DAYS - 1 - days) + " 2h2.5v12h-2.5z")

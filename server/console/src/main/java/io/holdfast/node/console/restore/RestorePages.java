@@ -3,15 +3,15 @@ package io.holdfast.node.console.restore;
 import io.holdfast.node.api.ApiException;
 import io.holdfast.node.api.JobView;
 import io.holdfast.node.api.PieceView;
-import io.holdfast.node.console.Visit;
+import io.holdfast.node.console.ConsoleRequest;
 import io.holdfast.standard.FormatException;
 import io.holdfast.standard.Uuid7;
-import io.holdfast.web.http.Turns;
-import io.holdfast.web.model.JobStep;
+import io.holdfast.web.http.LargeResponseLimiter;
+import io.holdfast.web.model.RestoreJobStep;
 import io.holdfast.web.model.RestorePlan;
-import io.holdfast.web.model.Selection;
-import io.holdfast.web.page.Links;
-import io.holdfast.web.page.Pages;
+import io.holdfast.web.model.RestoreSelection;
+import io.holdfast.web.page.PageController;
+import io.holdfast.web.page.PageLinks;
 import io.micronaut.http.HttpResponse;
 import io.micronaut.http.annotation.Get;
 import io.micronaut.http.annotation.Post;
@@ -22,47 +22,48 @@ import java.util.UUID;
 import org.jspecify.annotations.Nullable;
 
 /** The addresses of the Restore page. */
-@Pages
+@PageController
 class RestorePages {
     /** A small job is over by then, so that its next page has the outcome, also without script. */
     private static final Duration MOMENT = Duration.ofSeconds(2);
 
     private static final Duration POLL = Duration.ofMillis(100);
 
-    private final Turns turns = new Turns(Duration.ofSeconds(30));
-    private final HeldGrants grants = new HeldGrants();
+    private final LargeResponseLimiter turns = new LargeResponseLimiter(Duration.ofSeconds(30));
+    private final GrantCache grants = new GrantCache();
     private final SecureRandom random = new SecureRandom();
 
     @Get("/restore")
-    HttpResponse<?> choose(Visit visit) throws IOException {
+    HttpResponse<?> choose(ConsoleRequest visit) throws IOException {
         try (var _ = turns.take(visit.name())) {
             return findOrBrowse(visit);
         }
     }
 
-    private HttpResponse<?> findOrBrowse(Visit visit) throws IOException {
-        Browsing browsing = new Browsing(visit, OwnClients.of(visit), grants);
+    private HttpResponse<?> findOrBrowse(ConsoleRequest visit) throws IOException {
+        BackupBrowser browser = new BackupBrowser(visit, RestorableClients.of(visit), grants);
         if (!visit.field("piece").isEmpty()) {
-            return visit.page("restore/browse", browsing.browse(piece(visit)));
+            return visit.page("restore/browse", browser.browse(piece(visit)));
         }
         if (visit.field("client").isBlank() || !visit.field("q").isBlank()) {
-            return visit.page("restore/find", browsing.find());
+            return visit.page("restore/find", browser.find());
         }
         try {
-            return visit.page("restore/browse", browsing.browse(browsing.newest()));
+            return visit.page("restore/browse", browser.browse(browser.newest()));
         } catch (ApiException e) {
             return visit.page(
                     "restore/find",
-                    new FindStep(browsing.clients(), "", visit.field("client"), null, e));
+                    new FindStep(browser.clients(), "", visit.field("client"), null, e));
         }
     }
 
     /** Lets another client's agent open a backup, with the passphrase. */
     @Post("/restore/open")
-    HttpResponse<?> open(Visit visit) throws IOException {
+    HttpResponse<?> open(ConsoleRequest visit) throws IOException {
         try (var _ = turns.take(visit.name())) {
             BrowseStep step =
-                    new Browsing(visit, OwnClients.of(visit), grants).browse(piece(visit));
+                    new BackupBrowser(visit, RestorableClients.of(visit), grants)
+                            .browse(piece(visit));
             return step.isClosed()
                     ? visit.page("restore/browse", step)
                     : visit.go(step.link(step.path()));
@@ -70,18 +71,21 @@ class RestorePages {
     }
 
     @Get("/restore/where")
-    HttpResponse<?> where(Visit visit) {
+    HttpResponse<?> where(ConsoleRequest visit) {
         return visit.page(
                 "restore/where",
-                WhereStep.first(
-                        OwnClients.of(visit), selection(visit), visit.field("via"), visit.now()));
+                DestinationStep.first(
+                        RestorableClients.of(visit),
+                        selection(visit),
+                        visit.field("via"),
+                        visit.now()));
     }
 
     @Post("/restore/check")
-    HttpResponse<?> check(Visit visit) throws IOException, InterruptedException {
-        WhereStep form =
-                new WhereStep(
-                        OwnClients.of(visit),
+    HttpResponse<?> check(ConsoleRequest visit) throws IOException, InterruptedException {
+        DestinationStep form =
+                new DestinationStep(
+                        RestorableClients.of(visit),
                         selection(visit),
                         visit.field("place"),
                         visit.field("target"),
@@ -95,20 +99,20 @@ class RestorePages {
     }
 
     @Get("/restore/jobs/{id}")
-    HttpResponse<?> job(Visit visit, UUID id) {
-        var _ = OwnClients.of(visit);
-        JobStep step = step(visit, id, Uuid7.of(visit.now().toEpochMilli(), random), null);
+    HttpResponse<?> job(ConsoleRequest visit, UUID id) {
+        var _ = RestorableClients.of(visit);
+        RestoreJobStep step = step(visit, id, Uuid7.of(visit.now().toEpochMilli(), random), null);
         return visit.page(step.isDryRun() ? "restore/review" : "restore/progress", step);
     }
 
     /** Does what a dry run has tried. */
     @Post("/restore/jobs/{id}")
-    HttpResponse<?> start(Visit visit, UUID id) throws IOException, InterruptedException {
-        var _ = OwnClients.of(visit);
-        JobStep tried = step(visit, id, id(visit, "next"), null);
+    HttpResponse<?> start(ConsoleRequest visit, UUID id) throws IOException, InterruptedException {
+        var _ = RestorableClients.of(visit);
+        RestoreJobStep tried = step(visit, id, id(visit, "next"), null);
         try {
             return visit.go(
-                    Links.to(
+                    PageLinks.to(
                             begin(
                                     visit,
                                     tried.agreed(
@@ -118,14 +122,14 @@ class RestorePages {
                                     false,
                                     tried.next()),
                             "bytes",
-                            tried.counted().map(JobStep.Counted::bytes).orElse(null)));
+                            tried.counted().map(RestoreJobStep.Counted::bytes).orElse(null)));
         } catch (ApiException e) {
             return visit.page("restore/review", step(visit, id, tried.next(), e));
         }
     }
 
     /** Starts a job, and answers its address. */
-    private String begin(Visit visit, RestorePlan plan, boolean dryRun, @Nullable UUID id)
+    private String begin(ConsoleRequest visit, RestorePlan plan, boolean dryRun, @Nullable UUID id)
             throws IOException, InterruptedException {
         JobView job =
                 visit.api()
@@ -148,7 +152,8 @@ class RestorePages {
         return "/restore/jobs/" + job.id();
     }
 
-    private JobStep step(Visit visit, UUID id, UUID next, @Nullable ApiException error) {
+    private RestoreJobStep step(
+            ConsoleRequest visit, UUID id, UUID next, @Nullable ApiException error) {
         JobView job = visit.api().job(id);
         UUID read = job.piece();
         if (read == null || job.identifiers().isEmpty() || !job.kind().equals("restore")) {
@@ -161,7 +166,7 @@ class RestorePages {
                 visit.recent("piece " + read, Duration.ofHours(1), api -> api.piece(read)).value();
         boolean needsPassphrase =
                 !piece.client().equals(job.client()) && !grants.has(visit, piece, job.clientName());
-        return new JobStep(
+        return new RestoreJobStep(
                 job,
                 RestorePlan.of(job, piece),
                 next,
@@ -170,15 +175,15 @@ class RestorePages {
                 error);
     }
 
-    private static Selection selection(Visit visit) {
-        return new Selection(piece(visit), visit.field("folder"), visit.fields("name"));
+    private static RestoreSelection selection(ConsoleRequest visit) {
+        return new RestoreSelection(piece(visit), visit.field("folder"), visit.fields("name"));
     }
 
-    private static PieceView piece(Visit visit) {
+    private static PieceView piece(ConsoleRequest visit) {
         return visit.api().piece(id(visit, "piece"));
     }
 
-    private static UUID id(Visit visit, String field) {
+    private static UUID id(ConsoleRequest visit, String field) {
         try {
             return UUID.fromString(visit.field(field));
         } catch (IllegalArgumentException e) {
@@ -187,7 +192,7 @@ class RestorePages {
     }
 
     /** 0 where the field has none. */
-    static long number(Visit visit, String field) {
+    static long number(ConsoleRequest visit, String field) {
         return visit.field(field).matches("\\d{1,18}") ? Long.parseLong(visit.field(field)) : 0;
     }
 }

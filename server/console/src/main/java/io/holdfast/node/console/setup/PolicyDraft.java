@@ -4,14 +4,14 @@ import io.holdfast.node.api.ApiException;
 import io.holdfast.node.api.ForecastView;
 import io.holdfast.node.api.Requests;
 import io.holdfast.node.api.ResourceView;
-import io.holdfast.node.cli.Invocation;
-import io.holdfast.node.console.actions.Form;
-import io.holdfast.node.resourcefile.Kind;
+import io.holdfast.node.cli.CommandInvocation;
+import io.holdfast.node.console.actions.CommandForm;
+import io.holdfast.node.resourcefile.ResourceKind;
 import io.holdfast.standard.FormatException;
 import io.holdfast.standard.PolicyResource;
 import io.holdfast.standard.ResourceFields;
 import io.holdfast.standard.TimeSpan;
-import io.holdfast.web.page.Words;
+import io.holdfast.web.page.PageFormat;
 import java.time.LocalDate;
 import java.util.ArrayList;
 import java.util.Comparator;
@@ -38,7 +38,7 @@ public record PolicyDraft(
         long clients,
         Map<String, String> was,
         Map<String, String> changes,
-        @Nullable RetentionMap map,
+        @Nullable RetentionCalendar map,
         String wrong,
         long expiring,
         List<String> says) {
@@ -54,9 +54,9 @@ public record PolicyDraft(
             Map<String, String> changes,
             LocalDate today,
             Function<Requests.Changes, ForecastView> leader) {
-        Map<String, String> was = Form.present(Kind.POLICY, stored);
+        Map<String, String> was = CommandForm.present(ResourceKind.POLICY, stored);
         ResourceView wanted = stored;
-        for (var field : Kind.POLICY.fields()) {
+        for (var field : ResourceKind.POLICY.fields()) {
             String value = changes.get(field.option().substring(2));
             if (value != null) {
                 wanted =
@@ -66,11 +66,11 @@ public record PolicyDraft(
             }
         }
         PolicyResource before = PolicyResource.of(stored.toResource());
-        RetentionMap map = null;
+        RetentionCalendar map = null;
         Verdict verdict;
         try {
             PolicyResource after = PolicyResource.of(wanted.toResource());
-            map = RetentionMap.of(before.retention(), after.retention(), today);
+            map = RetentionCalendar.of(before.retention(), after.retention(), today);
             verdict =
                     after.equals(before)
                             ? Verdict.SAME
@@ -123,15 +123,15 @@ public record PolicyDraft(
             says.add(
                     expiring == 0
                             ? "Of the points that there are, none expires within two weeks by saving this."
-                            : Words.count(expiring, "point")
+                            : PageFormat.count(expiring, "point")
                                     + " of "
-                                    + Words.count(forecast.ending().size(), "client")
+                                    + PageFormat.count(forecast.ending().size(), "client")
                                     + " would expire within two weeks if you save this.");
             forecast.weaker().stream().limit(MOST_SAID).forEach(says::add);
             if (forecast.weaker().size() > MOST_SAID) {
                 says.add(
                         "And "
-                                + Words.count(forecast.weaker().size() - MOST_SAID)
+                                + PageFormat.count(forecast.weaker().size() - MOST_SAID)
                                 + " more of that kind.");
             }
             return new Verdict(
@@ -158,19 +158,19 @@ public record PolicyDraft(
     }
 
     /** What saving runs. */
-    public Invocation command() {
+    public CommandInvocation command() {
         Map<String, String> values =
                 new HashMap<>(
                         changes.isEmpty() ? Map.of("retention", value("retention")) : changes);
         values.put("0", name);
-        return Invocation.of("policy set", values);
+        return CommandInvocation.of("policy set", values);
     }
 
     /** What the button says. */
     public String button() {
         if (expiring > 0) {
-            return "Save, and let " + Words.count(expiring, "point") + " expire…";
+            return "Save, and let " + PageFormat.count(expiring, "point") + " expire…";
         }
-        return clients == 0 ? "Save" : "Save for " + Words.count(clients, "client");
+        return clients == 0 ? "Save" : "Save for " + PageFormat.count(clients, "client");
     }
 }

@@ -6,12 +6,12 @@ import io.holdfast.node.api.ForecastView;
 import io.holdfast.node.api.Level;
 import io.holdfast.node.api.NodeApi;
 import io.holdfast.node.api.Requests;
-import io.holdfast.node.cli.Offer;
-import io.holdfast.node.console.Commands;
-import io.holdfast.node.console.Run;
-import io.holdfast.node.console.Visit;
-import io.holdfast.node.console.actions.Form;
-import io.holdfast.web.page.Links;
+import io.holdfast.node.cli.ConsoleCommand;
+import io.holdfast.node.console.CommandRun;
+import io.holdfast.node.console.CommandRunner;
+import io.holdfast.node.console.ConsoleRequest;
+import io.holdfast.node.console.actions.CommandForm;
+import io.holdfast.web.page.PageLinks;
 import io.micronaut.http.HttpResponse;
 import java.time.Duration;
 import java.time.LocalDate;
@@ -27,11 +27,13 @@ import org.jspecify.annotations.Nullable;
  * @param draft absent where there is no policy
  * @param error why saving was not begun
  */
-public record PolicyPage(Policies all, @Nullable PolicyDraft draft, @Nullable ApiException error) {
-    static PolicyPage of(Visit visit) {
-        Policies all = Policies.of(type -> Form.resources(visit, type), backups(visit));
+public record PolicyPage(
+        PolicySummaries all, @Nullable PolicyDraft draft, @Nullable ApiException error) {
+    static PolicyPage of(ConsoleRequest visit) {
+        PolicySummaries all =
+                PolicySummaries.of(type -> CommandForm.resources(visit, type), backups(visit));
         String named = visit.field("policy");
-        Optional<Policies.Policy> chosen =
+        Optional<PolicySummaries.Policy> chosen =
                 all.policies().stream()
                         .filter(p -> named.isEmpty() || p.name().equals(named))
                         .findFirst();
@@ -42,12 +44,12 @@ public record PolicyPage(Policies all, @Nullable PolicyDraft draft, @Nullable Ap
                     "See Policies.");
         }
         Map<String, String> changes =
-                Form.changed(Offer.find("policy set").orElseThrow(), visit::field);
+                CommandForm.changed(ConsoleCommand.find("policy set").orElseThrow(), visit::field);
         changes.keySet().retainAll(PolicyDraft.KEYS);
         return new PolicyPage(
                 all,
                 chosen.flatMap(policy ->
-                                Form.resources(visit, "policy").stream()
+                                CommandForm.resources(visit, "policy").stream()
                                         .filter(r -> r.name().equals(policy.name()))
                                         .findFirst()
                                         .map(stored ->
@@ -62,12 +64,12 @@ public record PolicyPage(Policies all, @Nullable PolicyDraft draft, @Nullable Ap
                 null);
     }
 
-    private static ForecastView forecast(Visit visit, Requests.Changes changes) {
-        Commands.require(visit, Offer.find("policy set").orElseThrow());
+    private static ForecastView forecast(ConsoleRequest visit, Requests.Changes changes) {
+        CommandRunner.require(visit, ConsoleCommand.find("policy set").orElseThrow());
         return visit.api().forecast(changes);
     }
 
-    private static List<ClientView> backups(Visit visit) {
+    private static List<ClientView> backups(ConsoleRequest visit) {
         try {
             return visit.recent("clients", Duration.ofSeconds(5), NodeApi::clients).value();
         } catch (ApiException _) {
@@ -76,23 +78,23 @@ public record PolicyPage(Policies all, @Nullable PolicyDraft draft, @Nullable Ap
     }
 
     /** Where points would expire, the command stops, and its own page asks for the cluster's name. */
-    static HttpResponse<?> save(Visit visit, Commands commands) {
+    static HttpResponse<?> save(ConsoleRequest visit, CommandRunner commands) {
         boolean trying = !visit.field("try").isEmpty();
         if (!trying) {
-            Commands.require(visit, Offer.find("policy set").orElseThrow());
+            CommandRunner.require(visit, ConsoleCommand.find("policy set").orElseThrow());
         }
         PolicyPage page = of(visit);
         PolicyDraft draft = page.draft();
         if (trying || draft == null || !draft.wrong().isEmpty()) {
             return visit.page("setup/policies", page);
         }
-        String back = Links.to("/policies", "policy", draft.name());
+        String back = PageLinks.to("/policies", "policy", draft.name());
         if (draft.changes().isEmpty()) {
             return visit.done(back, "It is so already");
         }
         try {
-            Run run = commands.run(visit, draft.command(), "", false);
-            if (run.await(Duration.ofSeconds(10)) != Run.State.DONE) {
+            CommandRun run = commands.run(visit, draft.command(), "", false);
+            if (run.await(Duration.ofSeconds(10)) != CommandRun.State.DONE) {
                 return visit.go(run.address(back));
             }
             return visit.done(

@@ -1,12 +1,12 @@
 package io.holdfast.node.console.setup;
 
-import io.holdfast.modeswitch.Placement;
-import io.holdfast.modeswitch.Resolution;
-import io.holdfast.modeswitch.ResolveTable;
-import io.holdfast.modeswitch.Resolver;
+import io.holdfast.modeswitch.AddressMap;
+import io.holdfast.modeswitch.AddressResolution;
+import io.holdfast.modeswitch.AddressResolver;
+import io.holdfast.modeswitch.EndpointPlacement;
 import io.holdfast.node.api.ResourceView;
 import io.holdfast.node.api.StatusView;
-import io.holdfast.node.console.Clients;
+import io.holdfast.node.console.ParsedClientCache;
 import io.holdfast.standard.CatalogResource;
 import io.holdfast.standard.ClientResource;
 import io.holdfast.standard.DeviceResource;
@@ -38,7 +38,7 @@ import java.util.stream.Stream;
  * @param examples identifiers to try, by what they are of
  */
 public record ReplicationTable(
-        ResolveTable table,
+        AddressMap table,
         List<Row> rows,
         List<Gap> gaps,
         long standIns,
@@ -81,13 +81,13 @@ public record ReplicationTable(
 
     private record Use(String user, Identifier identifier, List<String> clients) {}
 
-    static ReplicationTable of(Function<String, List<ResourceView>> views, Clients parsed) {
+    static ReplicationTable of(
+            Function<String, List<ResourceView>> views, ParsedClientCache parsed) {
         Function<String, Stream<Resource>> all =
                 type -> views.apply(type).stream().map(ResourceView::toResource);
         List<ClientResource> read = views.apply("client").stream().map(parsed::read).toList();
-        ResolveTable table =
-                ResolveTable.of(
-                        all.apply("replication").map(ReplicationResource::of).toList(), read);
+        AddressMap table =
+                AddressMap.of(all.apply("replication").map(ReplicationResource::of).toList(), read);
         List<ClientResource> clients = read.stream().filter(c -> !c.retired()).toList();
         Map<String, List<Use>> byRule = new HashMap<>();
         List<Gap> gaps = new ArrayList<>();
@@ -95,15 +95,16 @@ public record ReplicationTable(
         for (Use use : uses(all, clients)) {
             String type = use.user().split(" ", 2)[0];
             examples.putIfAbsent("a " + type, use.identifier().toString());
-            switch (Resolver.resolve(use.identifier(), Placement.at(Site.DR), table)) {
-                case Resolution.Resolved(var _, var rewrites) ->
+            switch (AddressResolver.resolve(
+                    use.identifier(), EndpointPlacement.at(Site.DR), table)) {
+                case AddressResolution.Resolved(var _, var rewrites) ->
                         rewrites.stream()
-                                .map(Resolution.Rewrite::rule)
+                                .map(AddressResolution.Rewrite::rule)
                                 .distinct()
                                 .forEach(rule ->
                                         byRule.computeIfAbsent(rule, _ -> new ArrayList<>())
                                                 .add(use));
-                case Resolution.Refused(var address, var _) -> {
+                case AddressResolution.Refused(var address, var _) -> {
                     if (!type.equals("client")) {
                         gaps.add(new Gap(use.user(), address));
                     }
@@ -112,7 +113,7 @@ public record ReplicationTable(
         }
         List<Row> rows = new ArrayList<>();
         for (ReplicationResource row : table.rows()) {
-            List<Use> uses = byRule.getOrDefault(Resolver.rule(row), List.of());
+            List<Use> uses = byRule.getOrDefault(AddressResolver.rule(row), List.of());
             rows.add(
                     new Row(
                             rows.size() + 1,
@@ -203,10 +204,11 @@ public record ReplicationTable(
         String text =
                 typed.isBlank() ? examples.values().stream().findFirst().orElse("") : typed.strip();
         try {
-            return switch (Resolver.resolve(Identifier.parse(text), Placement.at(Site.DR), table)) {
-                case Resolution.Resolved(var physical, var rewrites) ->
+            return switch (AddressResolver.resolve(
+                    Identifier.parse(text), EndpointPlacement.at(Site.DR), table)) {
+                case AddressResolution.Resolved(var physical, var rewrites) ->
                         new Tried(text, parts(physical.toString(), rewrites), says(rewrites));
-                case Resolution.Refused(var address, var _) ->
+                case AddressResolution.Refused(var address, var _) ->
                         new Tried(
                                 text,
                                 List.of(),
@@ -222,10 +224,10 @@ public record ReplicationTable(
         }
     }
 
-    private static List<String> parts(String physical, List<Resolution.Rewrite> rewrites) {
+    private static List<String> parts(String physical, List<AddressResolution.Rewrite> rewrites) {
         List<String> parts = new ArrayList<>();
         int from = 0;
-        for (Resolution.Rewrite rewrite : rewrites) {
+        for (AddressResolution.Rewrite rewrite : rewrites) {
             int at =
                     physical.indexOf(
                             rewrite.to(),
@@ -241,17 +243,17 @@ public record ReplicationTable(
         return parts;
     }
 
-    private String says(List<Resolution.Rewrite> rewrites) {
+    private String says(List<AddressResolution.Rewrite> rewrites) {
         if (rewrites.isEmpty()) {
             return "Nothing is replaced: its addresses are those of DR already.";
         }
         String by =
                 rewrites.stream()
-                        .map(Resolution.Rewrite::rule)
+                        .map(AddressResolution.Rewrite::rule)
                         .distinct()
                         .map(rule ->
                                 rows.stream()
-                                        .filter(r -> Resolver.rule(r.is()).equals(rule))
+                                        .filter(r -> AddressResolver.rule(r.is()).equals(rule))
                                         .findFirst()
                                         .map(r -> "row " + r.number())
                                         .orElse("the DR address of " + rule))

@@ -1,56 +1,56 @@
 package io.holdfast.node.console.setup;
 
 import io.holdfast.node.api.ApiException;
-import io.holdfast.node.console.Commands;
-import io.holdfast.node.console.Visit;
+import io.holdfast.node.console.CommandRunner;
+import io.holdfast.node.console.ConsoleRequest;
 import io.holdfast.standard.Permission;
-import io.holdfast.web.page.Pages;
+import io.holdfast.web.page.PageController;
 import io.micronaut.http.HttpResponse;
 import io.micronaut.http.annotation.Get;
 import io.micronaut.http.annotation.Post;
 import java.time.Duration;
 
 /** First steps, policies and the Replication table. */
-@Pages
+@PageController
 class SetupPages {
-    private final Commands commands;
+    private final CommandRunner commands;
 
-    SetupPages(Commands commands) {
+    SetupPages(CommandRunner commands) {
         this.commands = commands;
     }
 
     @Get("/start")
-    HttpResponse<?> start(Visit visit) {
-        return visit.page("setup/start", FirstSteps.of(visit));
+    HttpResponse<?> start(ConsoleRequest visit) {
+        return visit.page("setup/start", SetupChecklist.of(visit));
     }
 
     @Get("/start/client")
-    HttpResponse<?> client(Visit visit) {
-        return NewClient.show(visit, commands);
+    HttpResponse<?> client(ConsoleRequest visit) {
+        return ClientOnboarding.show(visit, commands);
     }
 
     @Post("/start/client")
-    HttpResponse<?> add(Visit visit) {
-        return NewClient.add(visit, commands);
+    HttpResponse<?> add(ConsoleRequest visit) {
+        return ClientOnboarding.add(visit, commands);
     }
 
     @Post("/start/backup")
-    HttpResponse<?> backUp(Visit visit) {
-        return NewClient.backUp(visit, commands);
+    HttpResponse<?> backUp(ConsoleRequest visit) {
+        return ClientOnboarding.backUp(visit, commands);
     }
 
     @Get("/policies")
-    HttpResponse<?> policies(Visit visit) {
+    HttpResponse<?> policies(ConsoleRequest visit) {
         return visit.page("setup/policies", PolicyPage.of(visit));
     }
 
     @Post("/policies")
-    HttpResponse<?> save(Visit visit) {
+    HttpResponse<?> save(ConsoleRequest visit) {
         return PolicyPage.save(visit, commands);
     }
 
     @Get("/replication")
-    HttpResponse<?> replication(Visit visit) {
+    HttpResponse<?> replication(ConsoleRequest visit) {
         if (!visit.rights().may(Permission.VIEW)) {
             throw ApiException.forbidden(
                     "The Replication table is about the whole cluster, and your rights are for a part of it.",

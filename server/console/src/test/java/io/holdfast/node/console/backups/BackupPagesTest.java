@@ -8,8 +8,8 @@ import io.holdfast.node.api.JobSearchApi.Sample;
 import io.holdfast.node.api.JobView;
 import io.holdfast.node.api.Moment;
 import io.holdfast.standard.Permission;
-import io.holdfast.web.model.JobWords;
-import io.holdfast.web.model.Strip;
+import io.holdfast.web.model.DailyStatusChart;
+import io.holdfast.web.model.JobLabels;
 import java.util.List;
 import java.util.Map;
 import java.util.UUID;
@@ -33,7 +33,7 @@ class BackupPagesTest {
     private static JobPage page(Row job, Sample... samples) {
         return new JobPage(
                 new JobSearchApi.Course(job, 0, List.of(samples)),
-                new Part<>(null, null),
+                new OptionalSection<>(null, null),
                 true,
                 Permission.RESTORE::equals);
     }
@@ -46,7 +46,7 @@ class BackupPagesTest {
                         new Sample(0, 0, 0),
                         new Sample(2000, 5_000_000, 0),
                         new Sample(3000, 0, 0));
-        assertThat(JobWords.note(page.job())).isEqualTo("About 25 %, 3 min left");
+        assertThat(JobLabels.note(page.job())).isEqualTo("About 25 %, 3 min left");
         assertThat(page.speeds())
                 .as("an agent that begins anew is not slower than 0")
                 .containsExactly(2.5, 0.0);
@@ -80,8 +80,9 @@ class BackupPagesTest {
 
     @Test
     void aFilterKeepsTheOthersAndBeginsAtTheTop() {
-        Query query =
-                new Query("/jobs", Map.of("q", "a&b", "skip", "50", "days", "-1", "kind", ""));
+        ListFilters query =
+                new ListFilters(
+                        "/jobs", Map.of("q", "a&b", "skip", "50", "days", "-1", "kind", ""));
         assertThat(query.with("days", 7)).isEqualTo("/jobs?days=7&q=a%26b");
         assertThat(query.number("days", 1, 30)).isOne();
     }
@@ -90,13 +91,14 @@ class BackupPagesTest {
     void aTitleClaimsNothingOfForgottenJobs() {
         var found =
                 new JobSearchApi.Found(List.of(), 0, Map.of("done", 3), List.of(), Moment.of(0));
-        assertThat(new JobsPage(new Query("/jobs", Map.of("days", "30")), found).title())
+        assertThat(new JobsPage(new ListFilters("/jobs", Map.of("days", "30")), found).title())
                 .startsWith("No job failed since ");
     }
 
     @Test
     void aStripSaysWhatItDraws() {
-        assertThat(Strip.label("bmb")).isEqualTo("Last 3 days: 2 copied to both sites, 1 missed");
-        assertThat(Strip.Day.BOTH.path("bmb")).isEqualTo("M0 0h4v18h-4zM12 0h4v18h-4z");
+        assertThat(DailyStatusChart.label("bmb"))
+                .isEqualTo("Last 3 days: 2 copied to both sites, 1 missed");
+        assertThat(DailyStatusChart.Day.BOTH.path("bmb")).isEqualTo("M0 0h4v18h-4zM12 0h4v18h-4z");
     }
 }

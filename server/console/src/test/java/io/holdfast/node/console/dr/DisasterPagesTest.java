@@ -9,8 +9,8 @@ import io.holdfast.node.api.OutlookView;
 import io.holdfast.node.api.PreflightView;
 import io.holdfast.node.api.StandingView;
 import io.holdfast.node.api.StatusView;
-import io.holdfast.node.console.SiteLine;
-import io.holdfast.web.model.Sites;
+import io.holdfast.node.console.SiteStatusBanner;
+import io.holdfast.web.model.SiteStatusSummary;
 import java.time.Instant;
 import java.util.List;
 import java.util.Optional;
@@ -50,8 +50,8 @@ class DisasterPagesTest {
                     """)
     void lineAndTitleFollowTheRolesThoughTheRecordSaysSync(
             String here, String owner, String active, String passive, String line, String title) {
-        Sites sites = sites(here, owner, active, passive, 5);
-        SiteLine shown = SiteLine.of(sites, 0);
+        SiteStatusSummary sites = sites(here, owner, active, passive, 5);
+        SiteStatusBanner shown = SiteStatusBanner.of(sites, 0);
         assertThat(
                         sites.is(sites.active())
                                 + ", "
@@ -126,7 +126,7 @@ class DisasterPagesTest {
         TakeoverPage page =
                 new TakeoverPage(
                         sites(here, owner, active, passive, 40),
-                        new Asked<>(preflight, null),
+                        new AnswerOrError<>(preflight, null),
                         Optional.empty(),
                         insists,
                         false,
@@ -148,7 +148,7 @@ class DisasterPagesTest {
 
     @Test
     void aDeadOrDamagedStoreAtDrIsNoReadiness() {
-        Sites sites = sites("local", "local", "ACTIVE*", "STANDBY", 0);
+        SiteStatusSummary sites = sites("local", "local", "ACTIVE*", "STANDBY", 0);
         for (String site : List.of("local", "dr")) {
             String title = site.equals("dr") ? "Not ready" : "Ready";
             assertThat(
@@ -205,40 +205,40 @@ class DisasterPagesTest {
     @Test
     @Timeout(60)
     void aSecondClickJoinsTheFirstAndARefusalCanBeTriedAgain() throws InterruptedException {
-        Errand<String> errand = new Errand<>();
+        BackgroundTask<String> task = new BackgroundTask<>();
         CompletableFuture<String> answer = new CompletableFuture<>();
         UUID first =
-                errand.begin(
+                task.begin(
                         Instant.EPOCH,
                         _ -> {
                             throw new ApiException(ApiException.Kind.REFUSED, answer.join(), "");
                         });
-        assertThat(errand.begin(Instant.EPOCH, _ -> "twice")).isEqualTo(first);
+        assertThat(task.begin(Instant.EPOCH, _ -> "twice")).isEqualTo(first);
         answer.complete("no");
-        while (errand.shown("").isPresent()) {
+        while (task.shown("").isPresent()) {
             Thread.sleep(1);
         }
-        assertThat(errand.shown(first.toString()).orElseThrow().error()).hasMessage("no");
-        assertThat(errand.begin(Instant.EPOCH, _ -> "again")).isNotEqualTo(first);
+        assertThat(task.shown(first.toString()).orElseThrow().error()).hasMessage("no");
+        assertThat(task.begin(Instant.EPOCH, _ -> "again")).isNotEqualTo(first);
     }
 
     private static DrPage page(
-            Sites sites, List<StatusView.Store> stores, List<StatusView.Need> needs) {
+            SiteStatusSummary sites, List<StatusView.Store> stores, List<StatusView.Need> needs) {
         return new DrPage(
                 sites,
-                new Asked<>(WELL, null),
-                Checks.ahead(sites, WELL, stores, List.of(), needs),
-                Asked.not(),
-                Asked.not(),
+                new AnswerOrError<>(WELL, null),
+                FailoverChecklists.ahead(sites, WELL, stores, List.of(), needs),
+                AnswerOrError.not(),
+                AnswerOrError.not(),
                 Optional.empty(),
                 List.of(),
                 Optional.empty());
     }
 
-    private static Sites sites(
+    private static SiteStatusSummary sites(
             String here, String owner, String active, String passive, int silentSeconds) {
         boolean atDr = owner.equals("dr");
-        return new Sites(
+        return new SiteStatusSummary(
                 new StandingView(
                         "acme",
                         "n",

@@ -16,9 +16,9 @@ import io.holdfast.node.state.TestCluster;
 import io.holdfast.standard.CatalogRecord;
 import io.holdfast.standard.Job;
 import io.holdfast.standard.Overwrite;
-import io.holdfast.web.model.JobStep;
+import io.holdfast.web.model.RestoreJobStep;
 import io.holdfast.web.model.RestorePlan;
-import io.holdfast.web.model.Selection;
+import io.holdfast.web.model.RestoreSelection;
 import java.util.Collections;
 import java.util.List;
 import java.util.Map;
@@ -26,16 +26,21 @@ import org.junit.jupiter.api.Test;
 
 class RestoreStepsTest {
     private static final PieceView HOME = FakeNodeApi.pieceWith(FakeNodeApi.PIECE, Map.of());
-    private static final OwnClients NONE = new OwnClients(List.of(), false);
+    private static final RestorableClients NONE = new RestorableClients(List.of(), false);
 
     private static RestorePlan plan(String place, String folder, String... names) {
-        return new WhereStep(
-                        NONE, new Selection(HOME, folder, List.of(names)), place, "/new", "", null)
+        return new DestinationStep(
+                        NONE,
+                        new RestoreSelection(HOME, folder, List.of(names)),
+                        place,
+                        "/new",
+                        "",
+                        null)
                 .plan();
     }
 
     /** As a node plans the dry run, and as an agent words its outcome. */
-    private static JobStep tried(RestorePlan plan, long replaced, long free) {
+    private static RestoreJobStep tried(RestorePlan plan, long replaced, long free) {
         Requests.Restore asked = plan.request(true, null, null);
         CatalogRecord row =
                 new CatalogRecord(
@@ -94,7 +99,7 @@ class RestoreStepsTest {
                         null,
                         List.of(new JobView.Pair(output, output)),
                         List.of());
-        return new JobStep(job, RestorePlan.of(job, HOME), FakeNodeApi.JOB, false, 0, null);
+        return new RestoreJobStep(job, RestorePlan.of(job, HOME), FakeNodeApi.JOB, false, 0, null);
     }
 
     @Test
@@ -110,8 +115,8 @@ class RestoreStepsTest {
 
     @Test
     void nothingIsOverwrittenWithoutAWarningAndTheClustersName() {
-        JobStep harmful = tried(plan("replace", "/home"), 2, 900);
-        JobStep harmless = tried(plan("replace", "/home"), 0, 900);
+        RestoreJobStep harmful = tried(plan("replace", "/home"), 2, 900);
+        RestoreJobStep harmless = tried(plan("replace", "/home"), 0, 900);
 
         assertThat(harmful.button()).isEqualTo("Restore 1,202 files, overwrite 2");
         assertThatThrownBy(() -> harmful.agreed(false)).hasMessageContaining("overwrites");

@@ -9,9 +9,9 @@ import io.holdfast.node.api.Moment;
 import io.holdfast.node.api.Requests;
 import io.holdfast.node.api.ResourceView;
 import io.holdfast.node.api.StatusView;
-import io.holdfast.node.console.Clients;
-import io.holdfast.node.init.RecordedKey;
-import io.holdfast.node.resourcefile.Kind;
+import io.holdfast.node.console.ParsedClientCache;
+import io.holdfast.node.init.AgentPublicKey;
+import io.holdfast.node.resourcefile.ResourceKind;
 import io.holdfast.standard.Resource;
 import io.holdfast.standard.Retention;
 import io.holdfast.standard.ScheduleResource;
@@ -37,10 +37,10 @@ class SetupTest {
 
     private final List<ResourceView> record = new ArrayList<>();
     private final ResourceView gold =
-            add(Kind.POLICY, "gold", Map.of("retention", "P30D, monthly 12", "rpo", "3h"));
+            add(ResourceKind.POLICY, "gold", Map.of("retention", "P30D, monthly 12", "rpo", "3h"));
     private final ResourceView db1 =
             add(
-                    Kind.CLIENT,
+                    ResourceKind.CLIENT,
                     "db1",
                     Map.of(
                             "address",
@@ -55,16 +55,19 @@ class SetupTest {
                             "all"));
 
     SetupTest() {
-        add(Kind.SCHEDULE, "nightly", Map.of("cron", "30 1 * * *"));
-        add(Kind.GROUP, "all", Map.of("schedule", "nightly", "policy", "gold", "device", "disk"));
+        add(ResourceKind.SCHEDULE, "nightly", Map.of("cron", "30 1 * * *"));
         add(
-                Kind.DEVICE,
+                ResourceKind.GROUP,
+                "all",
+                Map.of("schedule", "nightly", "policy", "gold", "device", "disk"));
+        add(
+                ResourceKind.DEVICE,
                 "disk",
                 Map.of("ip", "10.0.0.2", "storage", "10.0.0.1:6543", "location", "/b"));
-        add(Kind.REPLICATION, "10.0.0.1:6543", Map.of("remote", "10.5.0.1:3456"));
+        add(ResourceKind.REPLICATION, "10.0.0.1:6543", Map.of("remote", "10.5.0.1:3456"));
     }
 
-    private ResourceView add(Kind kind, String name, Map<String, String> words) {
+    private ResourceView add(ResourceKind kind, String name, Map<String, String> words) {
         record.add(
                 ResourceView.of(
                         kind.resource(
@@ -79,8 +82,8 @@ class SetupTest {
 
     @Test
     void theMapMarksWhatOnlyThePresentRuleKeeps() {
-        RetentionMap map =
-                RetentionMap.of(
+        RetentionCalendar map =
+                RetentionCalendar.of(
                         Retention.parse("P35D"), Retention.parse("P30D, monthly 12"), TODAY);
         assertThat(map.sentence()).endsWith("keeps 40, the oldest of 31 January 2026.");
         assertThat(map.days()).filteredOn(day -> day.look().equals("f-bad")).hasSize(5);
@@ -128,8 +131,8 @@ class SetupTest {
                 .startsWith("Expected clauses");
     }
 
-    private Policies policies(boolean held) {
-        return Policies.of(
+    private PolicySummaries policies(boolean held) {
+        return PolicySummaries.of(
                 this::ofType,
                 List.of(
                         new ClientView(
@@ -147,15 +150,15 @@ class SetupTest {
     void aPolicyIsMetOnlyWhereThatWasMeasured() {
         assertThat(policies(true).policies())
                 .containsExactly(
-                        new Policies.Policy(
+                        new PolicySummaries.Policy(
                                 "gold",
                                 "at least every 3 h",
                                 "at the active site",
                                 "30 days, monthly 12",
                                 1,
-                                new Policies.Verdict("good", "yes", "slowest: 12 min")));
+                                new PolicySummaries.Verdict("good", "yes", "slowest: 12 min")));
         assertThat(policies(false).title()).isEqualTo("Policy gold is not met");
-        assertThat(Policies.of(this::ofType, List.of()).policies().getFirst().met().word())
+        assertThat(PolicySummaries.of(this::ofType, List.of()).policies().getFirst().met().word())
                 .isEqualTo("not known");
     }
 
@@ -169,23 +172,23 @@ class SetupTest {
     })
     void aScheduleIsPutIntoWordsOnlyWhereTheyAreTrue(String cron, String words) {
         assertThat(
-                        Policies.when(
+                        PolicySummaries.when(
                                 ScheduleResource.of(
-                                        add(Kind.SCHEDULE, "s", Map.of("cron", cron))
+                                        add(ResourceKind.SCHEDULE, "s", Map.of("cron", cron))
                                                 .toResource())))
                 .isEqualTo(words);
     }
 
     @Test
     void theTableKnowsWhoUsesARowAndWhatHasNone() {
-        ReplicationTable lacking = ReplicationTable.of(this::ofType, new Clients());
+        ReplicationTable lacking = ReplicationTable.of(this::ofType, new ParsedClientCache());
         assertThat(lacking.title()).isEqualTo("Nothing at DR stands for 10.0.0.2");
         assertThat(lacking.rows().getFirst().users()).containsExactly("device disk");
         assertThat(lacking.attempt("").says()).startsWith("Refused").contains("10.0.0.2");
 
-        add(Kind.REPLICATION, "10.0.0.2", Map.of("remote", "10.5.0.1"));
-        add(Kind.REPLICATION, "10.0.0.3", Map.of("remote", "10.5.0.3"));
-        ReplicationTable whole = ReplicationTable.of(this::ofType, new Clients());
+        add(ResourceKind.REPLICATION, "10.0.0.2", Map.of("remote", "10.5.0.1"));
+        add(ResourceKind.REPLICATION, "10.0.0.3", Map.of("remote", "10.5.0.3"));
+        ReplicationTable whole = ReplicationTable.of(this::ofType, new ParsedClientCache());
         assertThat(whole.gaps()).isEmpty();
         assertThat(whole.rows()).extracting(ReplicationTable.Row::clients).containsExactly(1, 1, 0);
         assertThat(whole.attempt("").parts())
@@ -196,8 +199,8 @@ class SetupTest {
 
     private static String next(
             List<String> joined, int backedUp, List<Boolean> dr, String verdict) {
-        return FirstSteps.of(
-                        new FirstSteps.Facts(
+        return SetupChecklist.of(
+                        new SetupChecklist.Facts(
                                 List.of("db1"),
                                 joined,
                                 backedUp,
@@ -229,19 +232,21 @@ class SetupTest {
         Resource keyed =
                 db1.toResource()
                         .withOptional(
-                                RecordedKey.field(Site.LOCAL),
-                                new RecordedKey(
+                                AgentPublicKey.field(Site.LOCAL),
+                                new AgentPublicKey(
                                                 Instant.EPOCH,
                                                 CertificateAuthority.generateKeyPair(
                                                                 new SecureRandom())
                                                         .getPublic())
                                         .print());
-        NewClient.Line line = new NewClient.Line("client/db1/local", "echo", "");
-        assertThat(NewClient.agents(keyed, List.of(line.invitation()), List.of(line)).getFirst())
-                .isEqualTo(new NewClient.Agent("local", "10.0.0.9", false, line));
-        assertThat(NewClient.agents(keyed, List.of(), List.of(line)))
+        ClientOnboarding.Line line = new ClientOnboarding.Line("client/db1/local", "echo", "");
+        assertThat(
+                        ClientOnboarding.agents(keyed, List.of(line.invitation()), List.of(line))
+                                .getFirst())
+                .isEqualTo(new ClientOnboarding.Agent("local", "10.0.0.9", false, line));
+        assertThat(ClientOnboarding.agents(keyed, List.of(), List.of(line)))
                 .containsExactly(
-                        new NewClient.Agent("local", "10.0.0.9", true, null),
-                        new NewClient.Agent("dr", "10.5.0.9", false, null));
+                        new ClientOnboarding.Agent("local", "10.0.0.9", true, null),
+                        new ClientOnboarding.Agent("dr", "10.5.0.9", false, null));
     }
 }

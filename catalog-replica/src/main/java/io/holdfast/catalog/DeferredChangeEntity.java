@@ -1,0 +1,16 @@
+package io.holdfast.catalog;
+
+import io.micronaut.data.annotation.Embeddable;
+import io.micronaut.data.annotation.EmbeddedId;
+import io.micronaut.data.annotation.MappedEntity;
+import io.micronaut.data.annotation.MappedProperty;
+
+/** A row of table {@code repl_aside}: a replicated change that could not be applied yet. */
+@MappedEntity("repl_aside")
+record DeferredChangeEntity(@EmbeddedId Key key, String pieceId, String reason) {
+    /** Which entry of which database. */
+    @Embeddable
+    record Key(
+            @MappedProperty("origin_database") String originDatabase,
+            @MappedProperty("seq") long seq) {}
+}

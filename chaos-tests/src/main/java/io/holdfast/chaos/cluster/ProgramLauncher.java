@@ -1,0 +1,66 @@
+package io.holdfast.chaos.cluster;
+
+import java.io.IOException;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.List;
+
+/** Starts a cluster's programs on this machine. */
+public final class ProgramLauncher {
+    private final ClusterProcesses processes;
+    private final ProgramCommandLines programs;
+
+    /**
+     * Launches what {@code init} has laid out.
+     *
+     * @param cluster the folder that {@code init} made
+     */
+    public ProgramLauncher(ClusterProcesses processes, Path cluster) {
+        this.processes = processes;
+        this.programs = new ProgramCommandLines(cluster);
+    }
+
+    /**
+     * Starts a server.
+     *
+     * @param more further words of its command
+     * @return the command as a person would type it, without those
+     */
+    public String server(String node, String... more) throws IOException {
+        List<String> command = new ArrayList<>(programs.server(node));
+        command.addAll(List.of(more));
+        processes.start(node, command, programs.cluster());
+        return "holdfast server --config " + programs.serverConfig(node) + " &";
+    }
+
+    /**
+     * Starts a media agent.
+     *
+     * @return the command as a person would type it
+     */
+    public String agent(String name) throws IOException {
+        processes.start("agent-" + name, programs.agent(name), programs.cluster());
+        return "holdfast agent --config " + programs.agentConfig(name) + " &";
+    }
+
+    /**
+     * Starts a portal.
+     *
+     * @param options of its JVM
+     * @return the command as a person would type it
+     */
+    public String portal(String name, Path config, String options) throws IOException {
+        processes.start(name, programs.portal(config, options), programs.cluster());
+        return "holdfast portal --config " + config + " &";
+    }
+
+    /** The folder of a node's chunk store. */
+    public Path store(String node) {
+        return programs.data(node).resolve("store");
+    }
+
+    /** The command lines that it starts. */
+    public ProgramCommandLines programs() {
+        return programs;
+    }
+}

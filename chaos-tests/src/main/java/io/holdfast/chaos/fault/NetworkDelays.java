@@ -1,0 +1,72 @@
+package io.holdfast.chaos.fault;
+
+import java.io.IOException;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Set;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
+
+/** Adds WAN latency between existing network namespaces. For one thread at a time. */
+final class NetworkDelays implements AutoCloseable {
+    private final List<SlowLink> slow = new ArrayList<>();
+    private final Set<Long> filtered = new HashSet<>();
+    private int queues;
+
+    /** A machine: a process in its network namespace, and its addresses. */
+    record End(long pid, List<String> addresses) {}
+
+    /** What is sent between the two groups arrives so much later, in both directions. */
+    void add(List<End> left, List<End> right, Duration oneWay)
+            throws IOException, FaultUnavailable {
+        HostCapabilities.requireTool("iptables", "iptables");
+        int queue = queues++;
+        List<Long> pids = Stream.concat(left.stream(), right.stream()).map(End::pid).toList();
+        try {
+            slow.add(new SlowLink(pids, queue, oneWay));
+        } catch (IOException e) {
+            throw new FaultUnavailable("packets cannot be queued here: " + e.getMessage());
+        }
+        filtered.addAll(pids);
+        hold(left, right, queue);
+        hold(right, left, queue);
+    }
+
+    /** Packets that arrive at these machines from the others go through a queue. */
+    private static void hold(List<End> at, List<End> from, int queue) throws IOException {
+        String sources =
+                from.stream()
+                        .flatMap(end -> end.addresses().stream())
+                        .collect(Collectors.joining(","));
+        for (End end : at) {
+            SystemCommand.mustInside(
+                    end.pid(),
+                    "iptables",
+                    "-I",
+                    "INPUT",
+                    "-s",
+                    sources,
+                    "-j",
+                    "NFQUEUE",
+                    "--queue-num",
+                    Integer.toString(queue));
+        }
+    }
+
+    /** Every line is short again. */
+    void heal() throws IOException {
+        for (long pid : filtered) {
+            SystemCommand.mustInside(pid, "iptables", "-F", "INPUT");
+        }
+        close();
+    }
+
+    @Override
+    public void close() {
+        slow.forEach(SlowLink::close);
+        slow.clear();
+        filtered.clear();
+    }
+}

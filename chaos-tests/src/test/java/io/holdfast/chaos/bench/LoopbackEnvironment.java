@@ -1,0 +1,54 @@
+package io.holdfast.chaos.bench;
+
+import io.holdfast.chaos.cluster.ClusterProcesses;
+import io.holdfast.chaos.cluster.ProgramCommandLines;
+import java.io.IOException;
+import java.util.ArrayList;
+import java.util.Collection;
+import java.util.List;
+import java.util.Optional;
+
+/** Runs the servers on the worked example's loopback addresses, without root and without added latency. */
+final class LoopbackEnvironment implements BenchEnvironment {
+    private final ClusterProcesses processes;
+    private final ProgramCommandLines programs;
+
+    LoopbackEnvironment(ClusterProcesses processes, ProgramCommandLines programs) {
+        this.processes = processes;
+        this.programs = programs;
+    }
+
+    @Override
+    public String[] hosts() {
+        return new String[0];
+    }
+
+    @Override
+    public void start(Collection<String> servers) throws IOException {
+        for (String server : servers) {
+            processes.start(server, programs.server(server), programs.cluster());
+        }
+    }
+
+    @Override
+    public void kill(Collection<String> servers) throws IOException, InterruptedException {
+        processes.kill(List.copyOf(servers));
+    }
+
+    @Override
+    public Optional<String> ended() {
+        return processes.ended(processes.names());
+    }
+
+    @Override
+    public List<String> tail(String server) {
+        List<String> lines = new ArrayList<>(processes.tail(server, TAIL));
+        lines.add(processes.ending(server));
+        return lines;
+    }
+
+    @Override
+    public void close() {
+        processes.close();
+    }
+}

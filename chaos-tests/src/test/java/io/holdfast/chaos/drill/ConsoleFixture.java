@@ -1,0 +1,118 @@
+package io.holdfast.chaos.drill;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import com.fasterxml.jackson.databind.JsonNode;
+import com.fasterxml.jackson.databind.ObjectMapper;
+import com.microsoft.playwright.PlaywrightException;
+import io.holdfast.chaos.cluster.AotTraining;
+import io.holdfast.chaos.cluster.ClusterProcesses;
+import io.holdfast.chaos.cluster.InProcessCli;
+import io.holdfast.chaos.cluster.ProgramCommandLines;
+import java.io.IOException;
+import java.io.PrintWriter;
+import java.io.StringWriter;
+import java.nio.file.Path;
+import java.util.List;
+import org.junit.jupiter.api.function.Executable;
+import org.junit.jupiter.api.io.TempDir;
+
+/** What the walks through the console share: real processes, and a real {@link Chromium}. */
+abstract class ConsoleFixture {
+    static final String PASSWORD = "seven quiet owls at dusk";
+    static final String MARKUP = "\"><img src=x onerror=alert(1)>";
+
+    @TempDir Path temp;
+    ClusterProcesses processes;
+    Installation installation;
+    Chromium browser;
+
+    /** Makes a walk, on which no page may have a fault. */
+    void judged(Executable walk) throws Throwable {
+        AotTraining.prepare(System.out::println);
+        try (var _ = browser = new Chromium();
+                var _ = installation = new Installation(temp);
+                var _ = processes = new ClusterProcesses(temp.resolve("logs"), () -> {})) {
+            try {
+                walk.execute();
+                assertThat(browser.faults).isEmpty();
+            } catch (AssertionError | RuntimeException e) {
+                processes
+                        .names()
+                        .forEach(node -> processes.tail(node, 150).forEach(System.out::println));
+                System.out.println("Faults so far: " + browser.faults);
+                throw e;
+            }
+        }
+    }
+
+    static JsonNode holdfast(String command) throws IOException {
+        StringWriter out = new StringWriter();
+        assertThat(
+                        new InProcessCli()
+                                .run(
+                                        new PrintWriter(out),
+                                        new PrintWriter(System.err, true),
+                                        (command + " --json").split(" ")))
+                .as("%s", out)
+                .isZero();
+        return new ObjectMapper().readTree(out.toString());
+    }
+
+    /** A command for this cluster. A word with {@code @} before it is a file of this test. */
+    String own(String command) {
+        return (command + " --context @cluster/operator/context.json")
+                .replace(" @", " " + temp + "/");
+    }
+
+    void awaitStatus(String words) throws InterruptedException {
+        for (int left = 300; ; left--) {
+            StringWriter said = new StringWriter();
+            PrintWriter out = new PrintWriter(said);
+            new InProcessCli().run(out, out, own("status --json").split(" "));
+            if (said.toString().contains(words)) {
+                return;
+            }
+            assertThat(left).as("%s", said).isPositive();
+            Thread.sleep(1_000);
+        }
+    }
+
+    void signIn(String user, String password) {
+        browser.type("Name", user);
+        browser.type("Password", password);
+        browser.press("Sign in");
+    }
+
+    void walk(String state, List<String> paths) {
+        for (String path : paths) {
+            assertThat(browser.open(path)).as(path).isEqualTo(200);
+            browser.look(state + path.replaceAll("\\W+", "-"));
+        }
+    }
+
+    void start(String node) throws IOException {
+        Path cluster = temp.resolve("cluster");
+        processes.start(
+                node,
+                new ProgramCommandLines(cluster)
+                        .server(node, "-Dholdfast.home=" + installation.home),
+                cluster);
+    }
+
+    void awaitServed(String address, String words) throws InterruptedException {
+        for (int left = 600; ; left--) {
+            String said;
+            try {
+                said = browser.page.request().get(address).text();
+            } catch (PlaywrightException e) {
+                said = e.getMessage();
+            }
+            if (said.contains(words)) {
+                return;
+            }
+            assertThat(left).as(said).isPositive();
+            Thread.sleep(500);
+        }
+    }
+}

@@ -1,0 +1,339 @@
+package io.holdfast.node.cli;
+
+import com.google.common.base.Suppliers;
+import io.holdfast.common.FileAccessCheck;
+import io.holdfast.node.api.AccountView;
+import io.holdfast.node.api.ApiException;
+import io.holdfast.node.api.CertificateApi;
+import io.holdfast.node.api.PeopleApi;
+import io.holdfast.node.api.Saved;
+import io.holdfast.node.init.AccountSecrets;
+import io.holdfast.node.init.ClusterInit;
+import io.holdfast.node.init.UserAccount;
+import io.holdfast.standard.Endpoint;
+import io.holdfast.standard.TextFiles;
+import io.holdfast.transport.auth.CertificateAuthority;
+import io.holdfast.transport.join.JoinToken;
+import io.holdfast.transport.pki.EcKeys;
+import io.holdfast.transport.pki.Pem;
+import io.holdfast.transport.tls.PeerIdentity;
+import io.holdfast.transport.tls.Revocation;
+import java.io.IOException;
+import java.io.InputStream;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.security.GeneralSecurityException;
+import java.security.KeyPair;
+import java.security.PublicKey;
+import java.security.SecureRandom;
+import java.security.cert.CertificateException;
+import java.security.cert.X509Certificate;
+import java.time.Duration;
+import java.time.Instant;
+import java.time.InstantSource;
+import java.time.temporal.ChronoUnit;
+import java.util.ArrayList;
+import java.util.Collections;
+import java.util.List;
+import java.util.Locale;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Optional;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.locks.LockSupport;
+import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
+
+/** Shared code of the commands for users and tokens. Keys are made and sealed here; a node gets nothing that it could open. */
+final class AccountSupport {
+    /** What a role is, for the help. */
+    static final String ROLES =
+            "viewer, restore-operator, backup-operator, dr-operator, security-officer or administrator; for some clients: ROLE:group=NAME, ROLE:domain=NAME; several with commas. Or data-owner, for the portal.";
+
+    /** A certificate that replaces another one begins so early, for clocks that disagree. */
+    private static final Duration EARLY = Duration.ofMinutes(1);
+
+    private final ClusterClient cluster;
+
+    /** Read only where all are needed: there may be ten thousand. */
+    private final Supplier<List<AccountView>> all;
+
+    private @Nullable String nodesKey;
+    private final Instant now = InstantSource.system().instant().truncatedTo(ChronoUnit.SECONDS);
+
+    /** An account with a new key, which is not sealed yet. */
+    record Fresh(UserAccount account, AccountSecrets wallet) {}
+
+    AccountSupport(ClusterClient cluster) {
+        this.cluster = cluster;
+        this.all = Suppliers.memoize(() -> read(null));
+    }
+
+    private List<AccountView> read(@Nullable String name) {
+        PeopleApi.Accounts known = cluster.read(api -> api.accounts(name));
+        nodesKey = known.nodesKey();
+        return known.all();
+    }
+
+    /** The one of a name, if there is one. An older node answers with all. */
+    List<AccountView> called(String name) {
+        return read(name).stream().filter(a -> a.name().equals(name)).toList();
+    }
+
+    Instant now() {
+        return now;
+    }
+
+    PublicKey nodesKey() {
+        if (nodesKey == null) {
+            var _ = all.get();
+        }
+        return EcKeys.publicKey(Objects.requireNonNull(nodesKey));
+    }
+
+    List<AccountView> users() {
+        return all.get().stream().filter(a -> a.way() != AccountView.Way.TOKEN).toList();
+    }
+
+    List<AccountView> tokens() {
+        return all.get().stream().filter(a -> a.way() == AccountView.Way.TOKEN).toList();
+    }
+
+    /** @param kind {@code user} or {@code token} */
+    static AccountView named(List<AccountView> among, String kind, String name) {
+        return among.stream()
+                .filter(a -> a.name().equals(name))
+                .findFirst()
+                .orElseThrow(() ->
+                        new CliException(
+                                ExitCode.FAILED,
+                                "There is no " + kind + " " + name + ".",
+                                "See: holdfast " + kind + " list."));
+    }
+
+    /** Refuses a name that is taken, or that people would have trouble typing. */
+    void requireFree(String name) {
+        if (!name.matches("[a-z0-9][a-z0-9._@-]{0,99}")) {
+            throw new CliException(
+                    ExitCode.USAGE,
+                    "'" + name + "' will not do as a name.",
+                    "Use up to 100 small letters, digits and . _ @ -");
+        }
+        if (!called(name).isEmpty() || OperatorCommand.recorded(cluster, name).isPresent()) {
+            throw new CliException(
+                    ExitCode.FAILED,
+                    "An operator, a user or a token is called " + name + " already.",
+                    "Choose another name. For a lost password: holdfast user set NAME --reset");
+        }
+    }
+
+    /** When the next certificate of a name begins: after all that are revoked, and after the one that it replaces. */
+    private Instant begin(String name, Optional<AccountView> old) {
+        Instant wanted =
+                old.map(a ->
+                                Collections.max(
+                                        List.of(
+                                                now.minus(EARLY),
+                                                leaf(a).getNotBefore().toInstant().plusSeconds(1))))
+                        .orElse(now.minus(CertificateAuthority.EARLY));
+        Instant begin = RevokeSupport.known(cluster).begin(subject(name), wanted);
+        if (begin.isAfter(now)) {
+            LockSupport.parkNanos(TimeUnit.SECONDS.toNanos(1)); // revoked in this very second
+        }
+        return begin;
+    }
+
+    private static X509Certificate leaf(AccountView account) {
+        return Pem.certificates(account.chain()).getFirst();
+    }
+
+    private static String subject(String name) {
+        return PeerIdentity.OPERATOR + "/" + name;
+    }
+
+    /** Makes a key, and has it certified. */
+    Fresh fresh(String name, Optional<AccountView> old, CertificateAuthority issuer, Duration life)
+            throws IOException {
+        KeyPair pair = EcKeys.generate(new SecureRandom());
+        List<X509Certificate> chain =
+                issuer.issue(
+                        PeerIdentity.OPERATOR,
+                        name,
+                        pair.getPublic(),
+                        begin(name, old),
+                        now.plus(life),
+                        List.of());
+        return new Fresh(
+                UserAccount.begin(
+                        old.map(AccountView::id).orElseGet(JobCommandSupport::newId),
+                        name,
+                        chain,
+                        cluster.context().operator()),
+                AccountSecrets.of(pair.getPrivate(), cluster.context().identity()));
+    }
+
+    /** The certificate of an account. A node's word is not taken for it: else a stolen one would have its own key certified. */
+    static X509Certificate proved(AccountView account, CertificateAuthority issuer) {
+        try {
+            X509Certificate leaf = leaf(account);
+            leaf.verify(issuer.chain().getFirst().getPublicKey());
+            if (!PeerIdentity.from(leaf).subject().equals(subject(account.name()))) {
+                throw new CertificateException("it is somebody else's");
+            }
+            return leaf;
+        } catch (GeneralSecurityException e) {
+            throw new CliException(
+                    ExitCode.REFUSED,
+                    "This issuer has not given "
+                            + account.name()
+                            + " the certificate that the record shows: "
+                            + e.getMessage()
+                            + ".",
+                    "The node that answered may be in wrong hands. See: holdfast node revoke --help");
+        }
+    }
+
+    /** The same key with the rights that the issuer gives. */
+    UserAccount certifiedAnew(AccountView old, CertificateAuthority issuer) {
+        X509Certificate leaf = proved(old, issuer);
+        try {
+            RevokeSupport.known(cluster).check(leaf);
+        } catch (CertificateException e) {
+            throw new CliException(
+                    ExitCode.REFUSED,
+                    "The key of " + old.name() + " is revoked.",
+                    "Add --reset, which makes a new one.");
+        }
+        return withChain(
+                old,
+                issuer.issue(
+                        PeerIdentity.OPERATOR,
+                        old.name(),
+                        leaf.getPublicKey(),
+                        begin(old.name(), Optional.of(old)),
+                        now.plus(ClusterInit.MEMBER_VALIDITY),
+                        List.of()));
+    }
+
+    private static UserAccount withChain(AccountView old, List<X509Certificate> chain) {
+        return new UserAccount(old.id(), old.name(), Map.of(UserAccount.CHAIN, Pem.text(chain)));
+    }
+
+    /** Renews the certificates of all users who are not revoked, and names them. Tokens end when they were meant to. */
+    List<String> renew(CertificateAuthority issuer, Duration life) throws CertificateException {
+        List<String> renewed = new ArrayList<>();
+        for (AccountView user : users()) {
+            if (!UserAccount.REVOKED.equals(user.problem())
+                    && !user.name().startsWith(UserAccount.TOKEN_PREFIX)) {
+                var _ =
+                        put(
+                                withChain(user, issuer.renew(proved(user, issuer), life)),
+                                user.chain());
+                renewed.add(subject(user.name()));
+            }
+        }
+        return renewed;
+    }
+
+    Saved<AccountView> add(UserAccount account) {
+        return put(account, "");
+    }
+
+    private Saved<AccountView> put(UserAccount account, String oldChain) {
+        return cluster.write(api ->
+                api.putAccount(
+                        new PeopleApi.AccountChange(
+                                account.id(),
+                                account.name(),
+                                JoinToken.digest(oldChain),
+                                account.fields())));
+    }
+
+    /** Writes an account with a new certificate, and revokes all earlier ones. */
+    Saved<AccountView> replace(AccountView old, UserAccount next) {
+        Saved<AccountView> saved = put(next, old.chain());
+        Instant before = next.chain().getFirst().getNotBefore().toInstant().minusSeconds(1);
+        if (RevokeSupport.known(cluster)
+                .until(subject(old.name()))
+                .filter(until -> !until.isBefore(before))
+                .isEmpty()) {
+            String signed =
+                    Revocation.sign(
+                                    cluster.identity(),
+                                    List.of(subject(old.name())),
+                                    InstantSource.fixed(before))
+                            .text();
+            try {
+                var _ =
+                        cluster.write(api ->
+                                api.revoke(
+                                        new CertificateApi.Revoke(
+                                                signed,
+                                                cluster.context().operator(),
+                                                "replaced by a new certificate")));
+            } catch (ApiException e) {
+                throw new ApiException(
+                        e.kind(),
+                        "User "
+                                + old.name()
+                                + " is changed, but the old certificate may still count: "
+                                + e.getMessage(),
+                        "Repeat this command.",
+                        null,
+                        null,
+                        e);
+            }
+        }
+        return saved;
+    }
+
+    /** Revokes an account's certificate, then removes it; so it can be repeated when it breaks off. */
+    Saved<AccountView> remove(AccountView account, String reason) {
+        if (account.name().equals(cluster.context().operator())) {
+            throw new CliException(
+                    ExitCode.REFUSED,
+                    "You are " + account.name() + ", and nobody removes the own account.",
+                    "Ask another administrator.");
+        }
+        if (!UserAccount.REVOKED.equals(account.problem())) {
+            var _ = RevokeSupport.revoke(cluster, List.of(subject(account.name())), reason);
+        }
+        return cluster.write(api -> api.deleteAccount(account.id()));
+    }
+
+    /** The REST API of the node that people are sent to. */
+    Endpoint best() {
+        return cluster.look(cluster.context().nodes()).getFirst().node().rest();
+    }
+
+    /** The first line of a file with a secret. */
+    static String secret(Path file) throws IOException {
+        FileAccessCheck.requireReadable(file);
+        if (!Files.exists(file)) {
+            throw new CliException(
+                    ExitCode.USAGE,
+                    "There is no file " + file + ".",
+                    "Write one whose first line is the secret.");
+        }
+        try (InputStream in = Files.newInputStream(file)) {
+            return TextFiles.firstLine(in.readNBytes(4096));
+        }
+    }
+
+    static String table(String kind, List<AccountView> accounts) {
+        CliFormat.Table table =
+                new CliFormat.Table(
+                        kind.toUpperCase(Locale.ROOT), "ROLE", "OPENED BY", "UNTIL", "MADE BY", "");
+        accounts.forEach(a ->
+                table.row(
+                        a.name(),
+                        a.rights(),
+                        a.way().words(),
+                        CliFormat.time(a.until()),
+                        a.by(),
+                        Objects.toString(a.problem(), "")));
+        return accounts.isEmpty()
+                ? "There is no " + kind + ". See: holdfast " + kind + " add --help"
+                : table.toString();
+    }
+}

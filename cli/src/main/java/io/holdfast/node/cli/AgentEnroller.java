@@ -1,0 +1,184 @@
+package io.holdfast.node.cli;
+
+import io.holdfast.chunk.ClientKeys;
+import io.holdfast.chunk.RecoveryKey;
+import io.holdfast.chunk.WrongPassphrase;
+import io.holdfast.node.api.ApiException;
+import io.holdfast.node.api.CertificateApi;
+import io.holdfast.node.api.ResourceView;
+import io.holdfast.node.api.Saved;
+import io.holdfast.node.init.ClientEnrolment;
+import io.holdfast.node.init.ClientSecrets;
+import io.holdfast.node.init.DomainEnrolmentKey;
+import io.holdfast.node.init.DomainMoveFields;
+import io.holdfast.node.init.DomainSecret;
+import io.holdfast.standard.ClientResource;
+import io.holdfast.standard.DomainKeyResource;
+import io.holdfast.standard.Resource;
+import io.holdfast.transport.pki.Pem;
+import io.holdfast.transport.tls.PeerIdentity;
+import java.io.IOException;
+import java.nio.file.Path;
+import java.security.SecureRandom;
+import java.time.Instant;
+import java.time.InstantSource;
+import java.time.temporal.ChronoUnit;
+import java.util.ArrayList;
+import java.util.Arrays;
+import java.util.List;
+import java.util.Optional;
+import java.util.UUID;
+import org.jspecify.annotations.Nullable;
+
+/** Enrols a client's agents: creates their keys, the client resource, and their certificates. */
+final class AgentEnroller {
+    private AgentEnroller() {}
+
+    /** The keys of a new client, by what this operator has: a share of its dedup domain, or the passphrase. */
+    static ClientKeys firstKeys(
+            ClusterClient cluster,
+            Resource client,
+            Resource domainKey,
+            @Nullable Path passphraseFile)
+            throws IOException {
+        Optional<DomainEnrolmentKey> share =
+                DomainEnrolmentKey.load(
+                        cluster.context().identity(), DomainKeyResource.of(domainKey).domain());
+        return passphraseFile == null && share.isPresent()
+                ? share.get().newClient(client.id(), new SecureRandom())
+                : byPassphrase(cluster, client, passphraseFile, true);
+    }
+
+    /** What lets this operator add clients to a dedup domain: their own share of it, or one that the passphrase opens. */
+    static DomainEnrolmentKey share(
+            ClusterClient cluster, Resource domainKey, @Nullable Path passphraseFile)
+            throws IOException {
+        DomainKeyResource key = DomainKeyResource.of(domainKey);
+        Optional<DomainEnrolmentKey> own =
+                DomainEnrolmentKey.load(cluster.context().identity(), key.domain());
+        if (passphraseFile == null && own.isPresent()) {
+            return own.get();
+        }
+        char[] passphrase = PassphraseReader.read(passphraseFile, false);
+        try {
+            return DomainEnrolmentKey.of(key.domain(), DomainSecret.open(key, passphrase));
+        } catch (WrongPassphrase e) {
+            throw new CliException(
+                    ExitCode.FAILED,
+                    "The passphrase does not open domain key "
+                            + domainKey.name()
+                            + "; no client was added or moved.",
+                    "Use the passphrase that init was given.");
+        } finally {
+            Arrays.fill(passphrase, '\0');
+        }
+    }
+
+    record Enrolled(Saved<ResourceView> stored, List<Path> folders) {}
+
+    static String start(List<Path> folders) {
+        StringBuilder text = new StringBuilder("Start its agent");
+        text.append(folders.size() == 1 ? ":\n" : "s, each on its own machine:\n");
+        for (Path folder : folders) {
+            text.append("  holdfast agent --config ").append(folder.resolve("agent.json"));
+            text.append('\n');
+        }
+        return text.toString();
+    }
+
+    /** @param rotate whether the client gets a new secret */
+    static ClientKeys byPassphrase(
+            ClusterClient cluster, Resource client, @Nullable Path passphraseFile, boolean rotate)
+            throws IOException {
+        Resource domainKey =
+                new DedupDomainAssigner(cluster, passphraseFile)
+                        .key(ClientResource.of(client).domainKey());
+        DomainKeyResource key = DomainKeyResource.of(domainKey);
+        char[] passphrase = PassphraseReader.read(passphraseFile, false);
+        try {
+            List<RecoveryKey> former = new ArrayList<>();
+            for (ResourceView view :
+                    cluster.read(api -> api.resources(Resource.Type.DOMAIN_KEY.word()))) {
+                DomainKeyResource other = DomainKeyResource.of(view.toResource());
+                if (DomainMoveFields.hasLeft(client, other.domain())) {
+                    former.add(DomainSecret.open(other, passphrase).recoveryKey());
+                }
+            }
+            return ClientSecrets.open(
+                    client,
+                    key.domain(),
+                    DomainSecret.open(key, passphrase),
+                    former,
+                    rotate,
+                    new SecureRandom());
+        } catch (WrongPassphrase e) {
+            throw new CliException(
+                    ExitCode.FAILED,
+                    "The passphrase does not open domain key "
+                            + domainKey.name()
+                            + "; client "
+                            + client.name()
+                            + " was not enrolled.",
+                    "Use the passphrase that init was given.");
+        } finally {
+            Arrays.fill(passphrase, '\0');
+        }
+    }
+
+    /**
+     * Makes a client's agents: their keys here, then the record, then certificates by a node. A client that
+     * was refused leaves nothing.
+     *
+     * @param read the client, with the version that is replaced: whoever enrols it at the same time is refused, for
+     *     of two new secrets the record would keep one, and backups made with the other could not be recovered
+     */
+    static Enrolled enrol(
+            ClusterClient cluster, @Nullable Path clusterDir, ResourceView read, ClientKeys keys)
+            throws IOException {
+        Resource client = read.toResource();
+        Instant now = InstantSource.system().instant().truncatedTo(ChronoUnit.SECONDS);
+        Instant since =
+                RevokeSupport.known(cluster).begin(PeerIdentity.AGENT + "/" + client.id(), now);
+        ClientEnrolment.Agents agents =
+                new ClientEnrolment(
+                                clusterDir == null ? cluster.context().clusterDir() : clusterDir,
+                                cluster.identity().root(),
+                                new SecureRandom())
+                        .begin(client.id(), ClientResource.of(client));
+        boolean isNew = false;
+        try {
+            agents.seal(keys);
+            isNew =
+                    cluster.read(api -> api.resources(Resource.Type.CLIENT.word())).stream()
+                            .noneMatch(r -> r.id().equals(client.id()));
+            ResourceView view = ResourceView.of(agents.recorded(client, since), read.version());
+            Saved<ResourceView> stored = cluster.write(api -> api.putResource(view));
+            agents.certify((id, site) ->
+                    Pem.certificates(
+                            cluster.write(api ->
+                                    api.certifyAgent(
+                                            new CertificateApi.AgentToCertify(id, site.word())))));
+            return new Enrolled(stored, agents.folders());
+        } catch (CliException e) {
+            agents.undo();
+            throw e;
+        } catch (ApiException e) {
+            if (e.kind() != ApiException.Kind.UNKNOWN) {
+                agents.undo();
+                if (isNew) {
+                    forget(cluster, client.id());
+                }
+            }
+            throw e;
+        }
+    }
+
+    /** Best effort: without its certificate a new client is of no use. */
+    private static void forget(ClusterClient cluster, UUID client) {
+        try {
+            cluster.write(api -> api.deleteResource(client));
+        } catch (ApiException e) {
+            // It was not written, or stays and is listed; the first refusal says more.
+        }
+    }
+}

@@ -1,0 +1,22 @@
+package io.holdfast.node.cli;
+
+/** The failure of a command. Says what, to which thing, what next; carries the exit code. */
+final class CliException extends RuntimeException {
+    private final int exitCode;
+    private final String next;
+
+    /** With an exit code of {@link ExitCode}. */
+    CliException(int exitCode, String message, String next) {
+        super(message);
+        this.exitCode = exitCode;
+        this.next = next;
+    }
+
+    int exitCode() {
+        return exitCode;
+    }
+
+    String next() {
+        return next;
+    }
+}

@@ -1,0 +1,232 @@
+package io.holdfast.node.cli;
+
+import io.holdfast.agent.orders.DomainMoveOrders;
+import io.holdfast.common.TerminalText;
+import io.holdfast.node.api.ResourceView;
+import io.holdfast.node.init.AgentPublicKey;
+import io.holdfast.node.init.ClusterInit;
+import io.holdfast.node.init.DomainEnrolmentKey;
+import io.holdfast.node.init.DomainMoveFields;
+import io.holdfast.node.resourcefile.ApplyPlan;
+import io.holdfast.node.resourcefile.ResourceKind;
+import io.holdfast.standard.ClientResource;
+import io.holdfast.standard.DomainKeyResource;
+import io.holdfast.standard.Permission;
+import io.holdfast.standard.Resource;
+import io.holdfast.standard.Site;
+import io.holdfast.transport.tls.CertifiedRights;
+import io.holdfast.transport.tls.PeerIdentity;
+import java.io.IOException;
+import java.nio.file.Path;
+import java.security.PublicKey;
+import java.time.Instant;
+import java.util.ArrayList;
+import java.util.Arrays;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.UUID;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
+import picocli.CommandLine.Option;
+
+/** Puts clients into dedup domains, for one command: finds keys, makes private ones, and signs moves. */
+final class DedupDomainAssigner {
+    static final String FIELD = "domainKey";
+
+    /** The options of {@code client set}. */
+    static final class Options {
+        @Option(
+                names = "--private",
+                description =
+                        "Move it to a dedup domain of its own, with a new key private-NAME. Needs the passphrase.")
+        boolean isPrivate;
+
+        @Option(
+                names = "--passphrase-file",
+                paramLabel = "FILE",
+                description =
+                        "First line: the passphrase. For a new dedup domain, or one of which this operator has no share.")
+        @Nullable Path passphraseFile;
+    }
+
+    private final ClusterClient cluster;
+    private final @Nullable Path passphraseFile;
+    private final Map<String, DomainEnrolmentKey> shares = new HashMap<>();
+
+    DedupDomainAssigner(ClusterClient cluster, @Nullable Path passphraseFile) {
+        this.cluster = cluster;
+        this.passphraseFile = passphraseFile;
+    }
+
+    private List<Resource> all(Resource.Type type) {
+        return cluster.read(api -> api.resources(type.word())).stream()
+                .map(ResourceView::toResource)
+                .toList();
+    }
+
+    /** @throws CliException when there is no such key */
+    Resource key(String name) {
+        List<Resource> keys = all(Resource.Type.DOMAIN_KEY);
+        return keys.stream()
+                .filter(key -> key.name().equals(name))
+                .findFirst()
+                .orElseThrow(() ->
+                        new CliException(
+                                ExitCode.FAILED,
+                                "There is no domain key " + name + ".",
+                                "There is: "
+                                        + keys.stream()
+                                                .map(Resource::name)
+                                                .limit(12)
+                                                .collect(Collectors.joining(", "))
+                                        + (keys.size() > 12 ? ", ..." : ".")
+                                        + " To make it: holdfast key add "
+                                        + TerminalText.quoted(name)));
+    }
+
+    /** Names a client's private key in the fields that a command was given. */
+    static void namePrivateKey(Map<String, String> given, String client) {
+        if (given.putIfAbsent(FIELD, privateKey(client)) != null) {
+            throw new CliException(
+                    ExitCode.USAGE,
+                    "Both --private and --domain-key name a dedup domain.",
+                    "Leave one out.");
+        }
+    }
+
+    private static String privateKey(String client) {
+        return "private-" + client;
+    }
+
+    /** Makes a client's private key. One that an interrupted command has left is used, unless another client has or had it. */
+    void makePrivateKey(String client) throws IOException {
+        String name = privateKey(client);
+        Optional<Resource> existing =
+                all(Resource.Type.DOMAIN_KEY).stream()
+                        .filter(key -> key.name().equals(name))
+                        .findFirst();
+        if (existing.isEmpty()) {
+            requireAdministrator("make a dedup domain");
+            char[] passphrase = PassphraseReader.read(passphraseFile, false);
+            try {
+                var _ =
+                        KeyCommand.open(
+                                DomainKeyResource.of(key(ClusterInit.DOMAIN_KEY)), passphrase);
+                var _ = KeyCommand.make(cluster, name, passphrase);
+                return;
+            } finally {
+                Arrays.fill(passphrase, '\0');
+            }
+        }
+        UUID domain = DomainKeyResource.of(existing.get()).domain();
+        for (Resource other : all(Resource.Type.CLIENT)) {
+            if (!other.name().equals(client)
+                    && (ClientResource.of(other).domainKey().equals(name)
+                            || DomainMoveFields.hasLeft(other, domain))) {
+                throw new CliException(
+                        ExitCode.FAILED,
+                        "Key "
+                                + name
+                                + " would not be private: client "
+                                + other.name()
+                                + " has or had it. Nothing was changed.",
+                        "Make another with 'holdfast key add NAME', and name it with --domain-key.");
+            }
+        }
+    }
+
+    private void requireAdministrator(String deed) {
+        if (!CertifiedRights.orNone(cluster.identity().chain().getFirst())
+                .may(Permission.ADMINISTER)) {
+            throw new CliException(
+                    ExitCode.REFUSED,
+                    "Only an administrator may " + deed + "; nothing was changed.",
+                    "Ask one to run this command.");
+        }
+    }
+
+    private static Optional<ApplyPlan.Difference> moveIn(ApplyPlan.Change change) {
+        return change.fields().stream()
+                .filter(field ->
+                        change.kind() == ResourceKind.CLIENT
+                                && change.verb() == ApplyPlan.Verb.CHANGE
+                                && field.key().equals(FIELD))
+                .findFirst();
+    }
+
+    /** A change as it must be written: one that gives a client another key carries the signed move for its agents. */
+    ApplyPlan.Change withMove(ApplyPlan.Change change) throws IOException {
+        Optional<ApplyPlan.Difference> move = moveIn(change);
+        if (move.isEmpty()) {
+            return change;
+        }
+        requireAdministrator("move a client to another dedup domain");
+        Resource client = change.resource().toResource();
+        String to = ClientResource.of(client).domainKey();
+        String from = move.get().before().isEmpty() ? ClusterInit.DOMAIN_KEY : move.get().before();
+        DomainEnrolmentKey share = shares.get(to);
+        if (share == null) {
+            share = AgentEnroller.share(cluster, key(to), passphraseFile);
+            shares.put(to, share);
+        }
+        Resource moved =
+                DomainMoveFields.moved(
+                        client,
+                        DomainKeyResource.of(key(from)).domain(),
+                        share.move(client, agents(client), cluster.identity()));
+        return new ApplyPlan.Change(
+                change.verb(),
+                change.kind(),
+                ResourceView.of(moved, change.resource().version()),
+                change.fields());
+    }
+
+    /** The keys of a client's agents, without revoked ones: their holders must not learn the new secret. */
+    private List<PublicKey> agents(Resource client) {
+        Instant revoked =
+                RevokeSupport.known(cluster)
+                        .until(PeerIdentity.AGENT + "/" + client.id())
+                        .orElse(Instant.MIN);
+        return Stream.of(Site.values())
+                .flatMap(site -> AgentPublicKey.of(client, site).stream())
+                .filter(key -> key.since().isAfter(revoked))
+                .map(AgentPublicKey::key)
+                .toList();
+    }
+
+    /** What follows from a change that {@link #withMove} has made, a line each; nothing when it is no move. */
+    static List<String> consequences(ApplyPlan.Change change) {
+        if (moveIn(change).isEmpty()) {
+            return List.of();
+        }
+        Resource client = change.resource().toResource();
+        String name = client.name();
+        List<String> lines = new ArrayList<>();
+        lines.add(
+                "The next backup of "
+                        + name
+                        + " is sent whole, unless it has backups in that domain already. Its older backups stay restorable.");
+        lines.add(
+                "Its agents get the new key when a node next reaches them. One that is older than 0.3 makes no backup until it is upgraded or enrolled again.");
+        for (Site site :
+                ClientResource.of(client).drAddress().isPresent()
+                        ? List.of(Site.LOCAL, Site.DR)
+                        : List.of(Site.LOCAL)) {
+            if (AgentPublicKey.of(client, site)
+                    .flatMap(key ->
+                            DomainMoveOrders.slotFor(
+                                    DomainMoveFields.move(client).orElseThrow(), key.key()))
+                    .isEmpty()) {
+                lines.add(
+                        "Its agent at "
+                                + site.word()
+                                + " has not joined, or is revoked. Lines printed earlier have the old key; for new ones: holdfast client enrol "
+                                + name);
+            }
+        }
+        return lines;
+    }
+}

@@ -1,0 +1,76 @@
+package io.holdfast.node.cli;
+
+import io.holdfast.common.FileAccessCheck;
+import io.holdfast.common.config.ConfigException;
+import io.holdfast.node.config.NodeConfig;
+import io.holdfast.node.init.ClusterFolderLayout;
+import io.holdfast.node.init.OperatorContext;
+import io.holdfast.standard.Mbr;
+import io.holdfast.standard.MbrFormat;
+import io.holdfast.standard.TextFiles;
+import io.holdfast.transport.auth.CertificateAuthority;
+import io.holdfast.transport.tls.PeerIdentity;
+import io.holdfast.transport.tls.TlsMaterial;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.security.cert.CertificateException;
+import java.time.Duration;
+import java.time.InstantSource;
+import java.util.List;
+import java.util.function.Consumer;
+
+/**
+ * An operator's access from a node's folder and the passphrase alone. It asks no site for it, so none has to be active.
+ *
+ * @param home the node's folder, which has the sealed issuer
+ */
+record EmergencyAccess(NodeConfig node, Path home, CertificateAuthority members) {
+    private static final Duration LIFE = Duration.ofHours(1);
+
+    /** Opens the issuer beside a {@code node.yml}. The caller wipes the passphrase. */
+    static EmergencyAccess open(Path file, char[] passphrase) throws IOException, ConfigException {
+        FileAccessCheck.requireReadable(file);
+        NodeConfig node = NodeConfig.load(file);
+        Path home = node.file().resolveSibling("");
+        if (!Files.isDirectory(ClusterFolderLayout.members(home))) {
+            throw new CliException(
+                    ExitCode.FAILED,
+                    "Node "
+                            + node.node()
+                            + " has no sealed issuer in "
+                            + ClusterFolderLayout.members(home)
+                            + ": it is a witness, or was made before version 0.2.",
+                    "Use another node, or copy the folder ca there from any operator or node.");
+        }
+        return new EmergencyAccess(
+                node,
+                home,
+                MemberIssuerOptions.open(ClusterFolderLayout.members(home), passphrase));
+    }
+
+    /** The cluster of the node's MBR, for operator {@code passphrase@NODE}, whose key is never written. */
+    ClusterClient client(Consumer<String> notes) throws IOException, CertificateException {
+        Mbr mbr =
+                MbrFormat.parse(
+                        TextFiles.decode(Files.readAllBytes(node.mbr())),
+                        ClusterFolderLayout.readPublicKey(
+                                node.identity().resolve("cluster-pub.pem")));
+        String name = "passphrase@" + node.node();
+        List<OperatorContext.Node> nodes = OperatorContext.nodesOf(mbr);
+        Path nowhere = home.resolve("no-operator");
+        return new ClusterClient(
+                new OperatorContext(
+                        nowhere.resolve("context.json"),
+                        mbr.cluster(),
+                        mbr.name(),
+                        name,
+                        nowhere,
+                        home,
+                        nodes),
+                TlsMaterial.of(
+                        members.enrol(PeerIdentity.OPERATOR, name, LIFE, List.of()),
+                        InstantSource.system()),
+                notes);
+    }
+}

@@ -1,0 +1,186 @@
+package io.holdfast.node.cli;
+
+import io.holdfast.node.resourcefile.ResourceField;
+import io.holdfast.standard.Letters;
+import java.nio.file.Path;
+import java.util.Comparator;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Locale;
+import java.util.Map;
+import java.util.Set;
+import java.util.regex.Pattern;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
+import picocli.CommandLine.Model.ArgSpec;
+import picocli.CommandLine.Model.CommandSpec;
+import picocli.CommandLine.Model.OptionSpec;
+import picocli.CommandLine.Model.PositionalParamSpec;
+
+/** Builds form fields from picocli's model of a command and the hints in {@code offers.txt}. Pure. */
+final class FormFieldFactory {
+    /** Who asks, what lies on this machine, and how it is answered: none of that is a visitor's to say. */
+    private static final Set<String> NEVER =
+            Set.of(
+                    "context",
+                    "config",
+                    "cluster-dir",
+                    "folder",
+                    "invite",
+                    "check",
+                    "yes",
+                    "json",
+                    "help");
+
+    private static final Pattern OF_A_TERMINAL =
+            Pattern.compile(
+                    "--("
+                            + String.join("|", NEVER)
+                            + ")\\b|Default: ask|is asked for|standard input|''|^Its name or id|^See: |^May be repeated");
+    private static final Pattern SECRET =
+            Pattern.compile(".*(passphrase|password|secret|key)-file");
+    private static final Pattern CAPITALS = Pattern.compile("\\b(dr|rpo|rto|ip|tls|url|id)\\b");
+    private static final Set<String> NAMED =
+            Set.of(
+                    "client",
+                    "group",
+                    "policy",
+                    "schedule",
+                    "device",
+                    "catalog",
+                    "domain-key",
+                    "invitation",
+                    "node");
+
+    /** So many fields need no folding. */
+    private static final int FEW = 3;
+
+    private record Hint(String label, String values) {}
+
+    private final ConsoleCommand offer;
+    private final Map<String, Hint> hints = new LinkedHashMap<>();
+
+    FormFieldFactory(ConsoleCommand offer) {
+        this.offer = offer;
+        for (String hint : offer.hints()) {
+            String[] parts = (hint + "::").split("[=:]", -1);
+            hints.put(parts[0], new Hint(parts[1], parts[2]));
+        }
+    }
+
+    /** Parameters first, then what the hints name, then the rest. */
+    List<FormField> of(CommandSpec command) {
+        List<String> first = List.copyOf(hints.keySet());
+        List<ArgSpec> offered =
+                Stream.<ArgSpec>concat(
+                                command.positionalParameters().stream(),
+                                command.options().stream()
+                                        .sorted(
+                                                Comparator.comparingInt(o ->
+                                                        first.contains(key(o))
+                                                                ? first.indexOf(key(o))
+                                                                : first.size())))
+                        .filter(a ->
+                                !a.hidden()
+                                        && !NEVER.contains(key(a))
+                                        && !hints.containsKey("-" + key(a)))
+                        .toList();
+        return offered.stream().map(a -> input(a, offered.size() <= FEW)).toList();
+    }
+
+    private FormField input(ArgSpec arg, boolean few) {
+        String key = key(arg);
+        Hint hint = hints.getOrDefault(key, new Hint("", ""));
+        boolean required = arg.required() && arg.group() == null;
+        FormField.Form form = form(arg);
+        String help =
+                help(arg.description())
+                        .replaceFirst("(First line:|^Has) the", "The")
+                        .replace("; may be /dev/stdin", "");
+        return new FormField(
+                key,
+                option(arg),
+                form,
+                hint.label().isEmpty() ? label(arg) : hint.label(),
+                key.equals("no-wait")
+                        ? ""
+                        : form == FormField.Form.LINES
+                                ? (help + " One on each line.").strip()
+                                : help,
+                arg.paramLabel().contains(":") ? arg.paramLabel() : "",
+                required,
+                !(few || required || arg.isPositional() || hints.containsKey(key)),
+                choices(arg, hint),
+                hint.values().startsWith("@") ? hint.values().substring(1) : names(arg));
+    }
+
+    /** What is on unless it is switched off is offered as its opposite. */
+    private static String option(ArgSpec arg) {
+        if (!(arg instanceof OptionSpec option)) {
+            return "";
+        }
+        return option.negatable() && "true".equals(option.defaultValue())
+                ? "--no-" + option.longestName().substring(2)
+                : option.longestName();
+    }
+
+    static String key(ArgSpec arg) {
+        return arg instanceof PositionalParamSpec parameter
+                ? Integer.toString(parameter.index().min())
+                : option(arg).replaceFirst("^-+", "");
+    }
+
+    private static FormField.Form form(ArgSpec arg) {
+        if (arg.auxiliaryTypes()[0] == Path.class) {
+            return SECRET.matcher(key(arg)).matches() ? FormField.Form.SECRET : FormField.Form.FILE;
+        }
+        if (arg.arity().max() == 0) {
+            return FormField.Form.FLAG;
+        }
+        if (arg.paramLabel().equals(ResourceField.TRUTH)) {
+            return FormField.Form.TRUTH;
+        }
+        return arg.isMultiValue() ? FormField.Form.LINES : FormField.Form.TEXT;
+    }
+
+    private static List<String> choices(ArgSpec arg, Hint hint) {
+        if (!hint.values().isEmpty() && !hint.values().startsWith("@")) {
+            return List.of(hint.values().split(",", -1));
+        }
+        return arg.type().isEnum()
+                ? Stream.of(arg.type().getEnumConstants())
+                        .map(c -> Letters.lower(c.toString()))
+                        .toList()
+                : List.of();
+    }
+
+    private String names(ArgSpec arg) {
+        String word = Letters.lower(arg.paramLabel()).replace('_', '-');
+        if (arg.isPositional() && word.equals("name") && !offer.words().endsWith(" add")) {
+            return offer.kind().map(k -> k.type().word()).orElse("");
+        }
+        return NAMED.contains(word) ? word : "";
+    }
+
+    private static String label(ArgSpec arg) {
+        String words =
+                (arg.isPositional() ? arg.paramLabel() : key(arg))
+                        .transform(Letters::lower)
+                        .replaceFirst("-file$", "")
+                        .replaceFirst("^no-wait$", "do not wait for the end")
+                        .replaceAll("[-_]", " ");
+        words = CAPITALS.matcher(words).replaceAll(m -> m.group().toUpperCase(Locale.ROOT));
+        return Character.toUpperCase(words.charAt(0)) + words.substring(1);
+    }
+
+    /** The sentences of a help text that hold in a form, too. */
+    static String help(String[] lines) {
+        return Stream.of(
+                        String.join(" ", lines)
+                                .replace("%n", " ")
+                                .replace("%%", "%")
+                                .split("(?<=\\.) +(?=[A-Z])", -1))
+                .filter(sentence -> !OF_A_TERMINAL.matcher(sentence).find())
+                .collect(Collectors.joining(" "));
+    }
+}

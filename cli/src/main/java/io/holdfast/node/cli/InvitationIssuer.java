@@ -1,0 +1,322 @@
+package io.holdfast.node.cli;
+
+import io.holdfast.agent.join.AgentJoinCommand;
+import io.holdfast.chunk.ClientKeys;
+import io.holdfast.node.api.Requests;
+import io.holdfast.node.api.ResourceView;
+import io.holdfast.node.api.Saved;
+import io.holdfast.node.init.ClientSecrets;
+import io.holdfast.node.init.ClusterInit;
+import io.holdfast.node.init.EscrowedFiles;
+import io.holdfast.node.init.Invitation;
+import io.holdfast.node.init.MemberJoin;
+import io.holdfast.node.init.OperatorContext;
+import io.holdfast.node.resourcefile.ResourceKind;
+import io.holdfast.standard.ClientResource;
+import io.holdfast.standard.DeviceResource;
+import io.holdfast.standard.Endpoint;
+import io.holdfast.standard.Json;
+import io.holdfast.standard.ReplicationResource;
+import io.holdfast.standard.Resource;
+import io.holdfast.standard.Site;
+import io.holdfast.transport.auth.CertificateAuthority;
+import io.holdfast.transport.join.JoinToken;
+import io.holdfast.transport.pki.Pem;
+import io.holdfast.transport.tls.IssuerIdentity;
+import io.holdfast.transport.tls.PeerIdentity;
+import io.holdfast.transport.tls.RevocationLookup;
+import java.io.IOException;
+import java.nio.file.Path;
+import java.security.SecureRandom;
+import java.time.Duration;
+import java.time.Instant;
+import java.time.InstantSource;
+import java.time.temporal.ChronoUnit;
+import java.util.ArrayList;
+import java.util.Comparator;
+import java.util.HashMap;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.UUID;
+import java.util.stream.Collectors;
+import org.jspecify.annotations.Nullable;
+
+/** Invites agents, nodes and operators: makes a token, seals a parcel under it, and writes the invitation (ADR 12). */
+final class InvitationIssuer {
+    private final ClusterClient cluster;
+    private final Duration valid;
+    private final RevocationLookup revocations;
+    private final Map<String, ResourceView> open = new HashMap<>();
+
+    // These two are made once, however many are invited.
+    private @Nullable String archiveDigest;
+    private @Nullable Map<Endpoint, String> knownStorages;
+
+    private final SecureRandom random = new SecureRandom();
+    private final Instant now = InstantSource.system().instant().truncatedTo(ChronoUnit.SECONDS);
+
+    InvitationIssuer(ClusterClient cluster, InviteExpiryOption validity) {
+        this.cluster = cluster;
+        this.valid = validity.time();
+        this.revocations = RevokeSupport.known(cluster);
+        cluster.read(api -> api.resources(Resource.Type.INVITATION.word()))
+                .forEach(one -> open.put(one.name(), one));
+    }
+
+    private Optional<ResourceView> before(String name) {
+        return Optional.ofNullable(open.get(name));
+    }
+
+    /** The invitation of that name, if nobody has come with it. */
+    Optional<Invitation> untaken(String name) {
+        return before(name).map(r -> Invitation.of(r.toResource())).filter(i -> !i.isTaken());
+    }
+
+    private JoinToken token(String role, String name) {
+        return JoinToken.create(
+                role,
+                before(name).map(ResourceView::id).orElseGet(UUID::randomUUID),
+                cluster.identity().root(),
+                cluster.context().nodes().stream()
+                        .filter(n -> n.site() != Site.WITNESS)
+                        .map(n -> Invitation.door(n.rest()))
+                        .toList(),
+                random);
+    }
+
+    private Invitation invitation(
+            String name, String subject, JoinToken token, Json.Builder parcel) {
+        return new Invitation(
+                name,
+                subject,
+                JoinToken.digest(token.proof()),
+                revocations.begin(subject, now),
+                now.plus(valid),
+                cluster.identity().identity().id(),
+                Map.of(
+                        Invitation.PARCEL,
+                        token.seal(
+                                parcel.put("root", Pem.text(List.of(cluster.identity().root())))
+                                        .build(),
+                                random)));
+    }
+
+    private ResourceView view(Invitation invitation, JoinToken token) {
+        return ResourceView.of(
+                invitation.toResource(token.invitation()),
+                before(invitation.name()).map(ResourceView::version).orElse(0L));
+    }
+
+    private static JoinCommandLine line(Invitation invitation, JoinToken token, String where) {
+        String script = invitation.field(Invitation.SCRIPT);
+        return new JoinCommandLine(
+                invitation.name(),
+                where,
+                script.isEmpty()
+                        ? JoinCommandLine.installed(token)
+                        : JoinCommandLine.fetching(token, script),
+                token.print(),
+                invitation.until().toString());
+    }
+
+    /** A client as it is recorded now, and the lines for its agents. */
+    record Agents(ResourceView client, List<JoinCommandLine> join) {
+        String text() {
+            return join.stream().map(JoinCommandLine::text).collect(Collectors.joining())
+                    + (Invitation.agentArchive().isPresent()
+                            ? ""
+                            : "This installation has no packed agent to hand out: install the agent there first. From a checkout, end the line in: holdfast join\n");
+        }
+    }
+
+    /**
+     * Writes a client with the present secret of its keys, and invites its agents.
+     *
+     * @param read the client, with the version that is replaced
+     * @param sites of these, each at which it has an address
+     */
+    Saved<Agents> agents(ResourceView read, ClientKeys keys, List<Site> sites) throws IOException {
+        Draft draft = draft(read, keys, sites);
+        Saved<List<ResourceView>> saved =
+                cluster.write(api -> api.change(new Requests.Changes(draft.writes(), List.of())));
+        return saved.with(new Agents(saved.result().getFirst(), draft.lines()));
+    }
+
+    /** A client and the invitations of its agents, to be written in this order; and the lines that work then. */
+    record Draft(List<ResourceView> writes, List<JoinCommandLine> lines) {}
+
+    /** What {@link #agents} writes. */
+    Draft draft(ResourceView read, ClientKeys keys, List<Site> sites) throws IOException {
+        ClientResource client = ClientResource.of(read.toResource());
+        List<ResourceView> writes =
+                new ArrayList<>(
+                        List.of(
+                                ResourceView.of(
+                                        ClientSecrets.recorded(read.toResource(), keys),
+                                        read.version())));
+        List<JoinCommandLine> lines = new ArrayList<>();
+        Optional<Path> archive = Invitation.agentArchive();
+        for (Site site : sites) {
+            Optional<Endpoint> address =
+                    site == Site.DR ? client.drAddress() : Optional.of(client.address());
+            if (address.isEmpty()) {
+                continue;
+            }
+            requireNoStorage(address.get());
+            String name = "client/" + client.name() + "/" + site.word();
+            JoinToken token = token(PeerIdentity.AGENT, name);
+            Invitation invitation =
+                    invitation(
+                                    name,
+                                    PeerIdentity.AGENT + "/" + read.id(),
+                                    token,
+                                    AgentJoinCommand.parcel(
+                                            client.name(), site, address.get(), keys))
+                            .with(Invitation.SITE, site.word());
+            if (archive.isPresent()) {
+                invitation =
+                        invitation.with(
+                                Invitation.SCRIPT,
+                                JoinCommandLine.script(
+                                        token, archive.get(), digest(archive.get())));
+            }
+            writes.add(view(invitation, token));
+            lines.add(
+                    line(
+                            invitation,
+                            token,
+                            address.get().host()
+                                    + (site == Site.DR ? ", its stand-in at DR" : "")
+                                    + ", as root"));
+        }
+        return new Draft(writes, lines);
+    }
+
+    private String digest(Path archive) throws IOException {
+        if (archiveDigest == null) {
+            archiveDigest = JoinToken.digest(archive);
+        }
+        return archiveDigest;
+    }
+
+    /** A stand-in often lives on DR's server, whose storage may have the agents' usual port. */
+    private void requireNoStorage(Endpoint address) {
+        if (storages().containsKey(address)) {
+            throw new CliException(
+                    ExitCode.FAILED,
+                    "A storage listens at " + address + "; nothing was done.",
+                    "Give the agent another port, as in "
+                            + Endpoint.of(address.host(), address.requirePort() + 1)
+                            + ".");
+        }
+    }
+
+    /** The storages of both sites, each with the device that it owns. */
+    private Map<Endpoint, String> storages() {
+        if (knownStorages == null) {
+            knownStorages = readStorages();
+        }
+        return knownStorages;
+    }
+
+    private Map<Endpoint, String> readStorages() {
+        return cluster.read(api -> {
+            Map<Endpoint, Endpoint> atDr = new HashMap<>();
+            api.resources(Resource.Type.REPLICATION.word()).stream()
+                    .map(r -> ReplicationResource.of(r.toResource()))
+                    .forEach(row -> atDr.put(row.local(), row.remote()));
+            Map<Endpoint, String> storages = new LinkedHashMap<>();
+            for (ResourceView view : api.resources(Resource.Type.DEVICE.word())) {
+                DeviceResource device = DeviceResource.of(view.toResource());
+                storages.putIfAbsent(device.storage(), device.ip());
+                Endpoint remote =
+                        atDr.containsKey(device.storage())
+                                ? atDr.get(device.storage())
+                                : atDr.get(device.storage().withoutPort());
+                if (remote != null) {
+                    storages.putIfAbsent(
+                            Endpoint.of(
+                                    remote.host(),
+                                    remote.port().orElse(device.storage().requirePort())),
+                            atDr.getOrDefault(Endpoint.ofHost(device.ip()), remote).host());
+                }
+            }
+            return storages;
+        });
+    }
+
+    /**
+     * Invites a node that the MBR lists. Its storage's port and device are those of the record: for a storage node, those of its site.
+     *
+     * @param issuer the same as {@code members}, sealed
+     * @param first whether it has never run
+     */
+    Saved<JoinCommandLine> node(
+            String id,
+            Site site,
+            String host,
+            CertificateAuthority members,
+            EscrowedFiles issuer,
+            boolean first) {
+        String subject = PeerIdentity.NODE + "/" + id;
+        JoinToken token = token(PeerIdentity.NODE, subject);
+        List<String> hosts = new ArrayList<>(List.of(host));
+        cluster.context().nodes(site).forEach(node -> hosts.add(node.rest().host()));
+        Endpoint media =
+                storages().entrySet().stream()
+                        .filter(s -> hosts.contains(s.getKey().host()))
+                        .min(Comparator.comparing(s -> !s.getKey().host().equals(host)))
+                        .map(s -> Endpoint.of(s.getValue(), s.getKey().requirePort()))
+                        .orElse(Endpoint.of(host, ResourceKind.AGENT_PORT));
+        Invitation invitation =
+                invitation(
+                        subject,
+                        subject,
+                        token,
+                        MemberJoin.forNode(
+                                id,
+                                deputy(members, IssuerIdentity.Scope.NODE, id),
+                                issuer.at(site),
+                                media,
+                                first));
+        return member(
+                (first ? invitation.with(Invitation.FIRST, "true") : invitation).vouchedBy(members),
+                token,
+                host + ", as root, with the server installed");
+    }
+
+    /** Records an operator under this id, and invites him. */
+    Saved<JoinCommandLine> operator(
+            String name, UUID id, CertificateAuthority members, EscrowedFiles issuer)
+            throws IOException {
+        OperatorContext context = cluster.context();
+        String subject = new PeerIdentity(context.cluster(), PeerIdentity.OPERATOR, name).subject();
+        CertificateAuthority deputy = deputy(members, IssuerIdentity.Scope.OPERATOR, name);
+        JoinToken token = token(PeerIdentity.OPERATOR, subject);
+        Invitation invitation =
+                invitation(
+                        subject,
+                        subject,
+                        token,
+                        MemberJoin.forOperator(
+                                name, deputy, issuer.withShares(context.identity()), context));
+        var _ = OperatorCommand.record(cluster, id, name, deputy.chain().getFirst());
+        return member(invitation.vouchedBy(members), token, "the machine of " + name);
+    }
+
+    private CertificateAuthority deputy(
+            CertificateAuthority members, IssuerIdentity.Scope scope, String id) {
+        return members.createDeputy(
+                scope,
+                id,
+                revocations.begin(scope.word() + "/" + id, now.minus(CertificateAuthority.EARLY)),
+                ClusterInit.MEMBER_VALIDITY);
+    }
+
+    private Saved<JoinCommandLine> member(Invitation invitation, JoinToken token, String where) {
+        return cluster.write(api -> api.putResource(view(invitation, token)))
+                .with(line(invitation, token, where));
+    }
+}

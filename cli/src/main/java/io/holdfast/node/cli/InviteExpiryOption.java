@@ -1,0 +1,28 @@
+package io.holdfast.node.cli;
+
+import io.holdfast.standard.TimeSpan;
+import java.time.Duration;
+import picocli.CommandLine.Option;
+
+/** The option that sets how long an invitation is valid. */
+final class InviteExpiryOption {
+    private static final Duration LONGEST = Duration.ofDays(7);
+
+    @Option(
+            names = "--valid",
+            paramLabel = "TIME",
+            description = "For how long the line works, as in 30m; at most 7d. Default: 4h.")
+    private String valid = "4h";
+
+    /** What was given. */
+    Duration time() {
+        Duration time = TimeSpan.parse(valid);
+        if (!time.isPositive() || time.compareTo(LONGEST) > 0) {
+            throw new CliException(
+                    ExitCode.USAGE,
+                    "A line cannot work for " + valid + ".",
+                    "Give --valid a time of at most 7d.");
+        }
+        return time;
+    }
+}

@@ -1,0 +1,420 @@
+package io.holdfast.node.cli;
+
+import io.holdfast.node.api.ApiException;
+import io.holdfast.node.api.Counts;
+import io.holdfast.node.api.IdentifierView;
+import io.holdfast.node.api.JobView;
+import io.holdfast.node.api.NodeApi;
+import io.holdfast.node.api.Protection;
+import io.holdfast.node.api.StatusView;
+import io.holdfast.standard.Identifier;
+import io.holdfast.standard.Letters;
+import io.holdfast.standard.PolicyResource.GreenAt;
+import io.holdfast.standard.Uuid7;
+import java.security.SecureRandom;
+import java.time.InstantSource;
+import java.util.List;
+import java.util.Locale;
+import java.util.UUID;
+import java.util.function.Function;
+import org.jspecify.annotations.Nullable;
+
+/** Starts, watches and prints jobs for commands. */
+final class JobCommandSupport {
+    private static final long PATIENCE_NANOS = 60_000_000_000L;
+
+    /** How long the other site may be away before a backup is not waited for any more. */
+    private static final long AWAY_NANOS = 5_000_000_000L;
+
+    /** How often a command that waits for the other site asks whether one of {@link #STUCK} is the reason. */
+    private static final long STUCK_NANOS = 45_000_000_000L;
+
+    private static final List<String> STUCK = List.of("damage", "unreachable");
+
+    private JobCommandSupport() {}
+
+    /** A new id for a job, which is also the id of the wish to start it. */
+    static UUID newId() {
+        return Uuid7.of(InstantSource.system().millis(), new SecureRandom());
+    }
+
+    /**
+     * Starts a job. When the answer is lost, looks whether it was started before it says so.
+     *
+     * @param id what {@code start} asks for
+     */
+    static JobView start(ClusterClient cluster, UUID id, Function<NodeApi, JobView> start) {
+        try {
+            return cluster.write(start);
+        } catch (ApiException lost) {
+            if (lost.kind() != ApiException.Kind.UNKNOWN) {
+                throw lost;
+            }
+            try {
+                return cluster.read(api -> api.job(id));
+            } catch (ApiException e) {
+                throw lost;
+            }
+        }
+    }
+
+    /**
+     * Watches a job until it has ended; one that is checkpointed until what goes on with it has, if that is
+     * opened soon.
+     *
+     * @throws ApiException UNKNOWN when no node could tell for a minute
+     */
+    static JobView await(ClusterClient cluster, JobView started, CommandOutput output) {
+        JobView job = started;
+        boolean toldOfWait = false;
+        long heard = System.nanoTime();
+        long began = heard;
+        try (CommandOutput.Progress progress = output.progress();
+                InterruptNotice _ =
+                        new InterruptNotice(
+                                progress,
+                                started.kind()
+                                        + " job "
+                                        + started.id()
+                                        + " goes on without this command. Look: holdfast jobs "
+                                        + started.id()
+                                        + "; to end it, too: holdfast jobs "
+                                        + started.id()
+                                        + " --cancel")) {
+            while (job.state() == JobView.State.OPEN || goesOn(job, heard)) {
+                if (!toldOfWait && job.progress().phase().startsWith(JobView.Progress.WAITS)) {
+                    toldOfWait = true;
+                    progress.note(
+                            "The job "
+                                    + job.progress().phase()
+                                    + ". See: holdfast jobs "
+                                    + job.id());
+                }
+                progress.show(progressLine(job));
+                try {
+                    pause(began);
+                } catch (InterruptedException e) {
+                    Thread.currentThread().interrupt();
+                    throw unknown(job, "the command was interrupted", e);
+                }
+                try {
+                    UUID next = job.continuedBy();
+                    UUID id = next == null ? job.id() : next;
+                    JobView now = cluster.poll(api -> api.job(id));
+                    if (now.state() == JobView.State.OPEN || now.state() != job.state()) {
+                        heard = System.nanoTime();
+                    }
+                    job = now;
+                } catch (ApiException e) {
+                    boolean gone =
+                            e.kind() != ApiException.Kind.UNAVAILABLE
+                                    && e.kind() != ApiException.Kind.NOT_FOUND;
+                    if (gone || System.nanoTime() - heard > PATIENCE_NANOS) {
+                        throw unknown(job, String.valueOf(e.getMessage()), e);
+                    }
+                }
+            }
+        }
+        return job;
+    }
+
+    /** Waits before the next question: a tenth of the time so far, so that a short job is seen to end at once. */
+    static void pause(long beganNanos) throws InterruptedException {
+        Thread.sleep(Math.clamp((System.nanoTime() - beganNanos) / 10_000_000, 60, 400));
+    }
+
+    /** What is said when the command is ended from outside, as by Ctrl-C, while it watches a job. */
+    static final class InterruptNotice implements AutoCloseable {
+        private final Thread hook;
+
+        InterruptNotice(CommandOutput.Progress progress, String line) {
+            hook = new Thread(() -> progress.note(line), "farewell");
+            Runtime.getRuntime().addShutdownHook(hook);
+        }
+
+        @Override
+        public void close() {
+            try {
+                Runtime.getRuntime().removeShutdownHook(hook);
+            } catch (IllegalStateException e) {
+                // The process ends already, and it is being said.
+            }
+        }
+    }
+
+    /** Whether another job goes on with a checkpointed backup, or may soon. */
+    private static boolean goesOn(JobView job, long since) {
+        return job.state() == JobView.State.CHECKPOINTED
+                && job.kind().equals("backup")
+                && (job.continuedBy() != null || System.nanoTime() - since < PATIENCE_NANOS);
+    }
+
+    /**
+     * Watches a backup that has ended until it is green.
+     *
+     * @param level that is waited for; null: what the job's policy asks for
+     * @return the job, green or not: it is not waited for while the other site is away
+     */
+    static JobView awaitGreen(
+            ClusterClient cluster, JobView ended, @Nullable GreenAt level, CommandOutput output) {
+        JobView job = ended;
+        long heard = System.nanoTime();
+        long away = 0;
+        long looked = heard;
+        long began = heard;
+        try (CommandOutput.Progress progress = output.progress()) {
+            while (waits(job, level) && away < AWAY_NANOS) {
+                progress.show(
+                        "backup "
+                                + job.clientName()
+                                + "  complete, waiting for "
+                                + wanted(job, level).word()
+                                + (job.safety().away() ? "  the other site is away" : "")
+                                + CliFormat.atRisk(job.safety().rpoAtRisk()));
+                long asked = System.nanoTime();
+                try {
+                    pause(began);
+                    UUID id = job.id();
+                    job = cluster.poll(api -> api.job(id));
+                    heard = System.nanoTime();
+                    away = job.safety().away() ? away + heard - asked : 0;
+                    if (heard - looked > STUCK_NANOS && waits(job, level)) {
+                        looked = heard;
+                        List<StatusView.Need> stuck =
+                                cluster.read(NodeApi::status).needs().stream()
+                                        .filter(n -> STUCK.contains(n.kind()))
+                                        .toList();
+                        stuck.forEach(n -> progress.note("! " + n.line()));
+                        if (!stuck.isEmpty()) {
+                            return job;
+                        }
+                    }
+                } catch (InterruptedException e) {
+                    Thread.currentThread().interrupt();
+                    return job;
+                } catch (ApiException e) {
+                    if (System.nanoTime() - heard > PATIENCE_NANOS) {
+                        throw unknown(job, String.valueOf(e.getMessage()), e);
+                    }
+                }
+            }
+        }
+        return job;
+    }
+
+    private static GreenAt wanted(JobView job, @Nullable GreenAt level) {
+        return level == null ? GreenAt.ofWord(job.safety().greenAt()) : level;
+    }
+
+    /** Whether a job has ended well, and not reached a level that it still may reach. */
+    private static boolean waits(JobView job, @Nullable GreenAt level) {
+        String reached = job.safety().reached();
+        return job.kind().equals("backup")
+                && job.state().succeeded()
+                && !reached.equals("none")
+                && GreenAt.ofWord(reached).compareTo(wanted(job, level)) < 0;
+    }
+
+    /** As {@link #exitCode(JobView)}, and 4 for a backup that has not reached a level. */
+    static int exitCode(JobView job, @Nullable GreenAt level) {
+        return waits(job, level) || lost(job) ? ExitCode.UNKNOWN : exitCode(job);
+    }
+
+    private static boolean lost(JobView job) {
+        return job.kind().equals("backup")
+                && job.state().succeeded()
+                && job.safety().reached().equals("none");
+    }
+
+    private static ApiException unknown(JobView job, String why, Exception cause) {
+        return new ApiException(
+                ApiException.Kind.UNKNOWN,
+                "The outcome of " + job.kind() + " job " + job.id() + " is not known: " + why,
+                "It goes on without this command. Look later: holdfast jobs " + job.id() + ".",
+                job.epoch(),
+                null,
+                cause);
+    }
+
+    private static String progressLine(JobView job) {
+        JobView.Progress p = job.progress();
+        return String.format(
+                Locale.ROOT,
+                "%s %s  %s  %s files  %s read  %s new  %s stored  %s",
+                job.kind(),
+                job.clientName(),
+                p.phase().isEmpty() ? "starting" : p.phase(),
+                CliFormat.count(p.files()),
+                CliFormat.bytes(p.bytesRead()),
+                CliFormat.bytes(p.bytesNew()),
+                CliFormat.bytes(p.bytesStored()),
+                CliFormat.seconds(p.seconds()));
+    }
+
+    /** 0: done or running. 1: failed or cancelled. 4: it goes on later. 6: done, and something was left out. */
+    static int exitCode(JobView job) {
+        return switch (job.state()) {
+            case OPEN, COMPLETE -> ExitCode.DONE;
+            case COMPLETE_WITH_WARNINGS -> ExitCode.INCOMPLETE;
+            case FAILED, CANCELLED -> ExitCode.FAILED;
+            case CHECKPOINTED -> ExitCode.UNKNOWN;
+        };
+    }
+
+    static String protection(Protection protection) {
+        return protection == Protection.NOT_APPLICABLE ? "-" : protection.name();
+    }
+
+    /** A job in full. */
+    static String show(JobView job) {
+        JobView.Progress p = job.progress();
+        StringBuilder text = new StringBuilder();
+        text.append(title(job)).append('\n');
+        if (!job.message().isEmpty()) {
+            text.append("  ").append(job.message()).append('\n');
+        }
+        line(text, "job", job.id().toString());
+        UUID piece = job.piece();
+        if (piece != null) {
+            line(text, "piece", piece.toString());
+        }
+        if (job.continues() != null) {
+            line(text, "goes on", "with job " + job.continues() + ", which was checkpointed");
+        }
+        if (job.continuedBy() != null) {
+            line(text, "goes on", "as job " + job.continuedBy());
+        }
+        line(text, "started", CliFormat.time(job.started()) + "  epoch " + job.epoch());
+        boolean backup = job.kind().equals("backup");
+        line(
+                text,
+                "files",
+                CliFormat.count(p.files())
+                        + (p.filesUnchanged() == 0
+                                ? ""
+                                : backup
+                                        ? " (" + CliFormat.count(p.filesUnchanged()) + " unchanged)"
+                                        : ", and "
+                                                + CliFormat.count(p.filesUnchanged())
+                                                + " stay as they are"));
+        if (backup) {
+            line(
+                    text,
+                    "bytes",
+                    CliFormat.bytes(p.sourceBytes())
+                            + " protected, "
+                            + CliFormat.bytes(p.bytesRead())
+                            + " read, "
+                            + CliFormat.bytes(p.bytesNew())
+                            + " new, "
+                            + CliFormat.bytes(p.bytesStored())
+                            + " stored"
+                            + (p.sourceBytes() <= p.bytesStored()
+                                    ? ""
+                                    : String.format(
+                                            Locale.ROOT,
+                                            " (%.1f %% of its size)",
+                                            100.0 * p.bytesStored() / p.sourceBytes())));
+        } else {
+            line(
+                    text,
+                    "bytes",
+                    CliFormat.bytes(p.bytesRead())
+                            + (isDryRun(job) ? " read, none written" : " restored"));
+        }
+        Long first = p.firstByteMillis();
+        line(
+                text,
+                "time",
+                CliFormat.seconds(p.seconds())
+                        + (p.seconds() > 0.05
+                                ? ", "
+                                        + CliFormat.bytes(Math.round(p.bytesRead() / p.seconds()))
+                                        + "/s"
+                                : "")
+                        + (first == null ? "" : ", first byte after " + CliFormat.millis(first)));
+        if (job.protection() != Protection.NOT_APPLICABLE) {
+            Double seconds = job.protectedSeconds();
+            line(
+                    text,
+                    "safety",
+                    job.protection()
+                            + (seconds == null ? "" : " after " + CliFormat.seconds(seconds)));
+        }
+        JobView.Safety safety = job.safety();
+        line(text, "record", safety.level() + CliFormat.atRisk(safety.rpoAtRisk()));
+        for (JobView.Pair pair : job.identifiers()) {
+            identifier(text, "input", pair.input());
+            identifier(text, "output", pair.output());
+        }
+        for (JobView.LogLine log : job.log()) {
+            line(
+                    text,
+                    Letters.lower(log.level()),
+                    log.path().isEmpty() ? log.message() : log.path() + ": " + log.message());
+        }
+        return text.toString();
+    }
+
+    private static String capitalized(String word) {
+        return word.substring(0, 1).toUpperCase(Locale.ROOT) + word.substring(1);
+    }
+
+    private static boolean isDryRun(JobView job) {
+        return job.kind().equals("restore")
+                && job.identifiers().stream()
+                        .anyMatch(pair ->
+                                Identifier.parse(pair.output().logical())
+                                        .params()
+                                        .contains(new Identifier.Param.Positional("dry-run")));
+    }
+
+    private static String title(JobView job) {
+        return capitalized(
+                        (isDryRun(job)
+                                        ? "dry run of a "
+                                        : "full".equals(job.level()) ? "full " : "")
+                                + job.kind())
+                + (job.kind().equals("restore") ? " to " : " of ")
+                + job.clientName()
+                + ": "
+                + job.state()
+                + (job.warnings() > 0 ? ", " + Counts.of(job.warnings(), "warning") : "")
+                + green(job);
+    }
+
+    /** {@code , green at dr-log}, {@code , waiting for dr-data}; nothing for what is no good backup. */
+    static String green(JobView job) {
+        JobView.Safety safety = job.safety();
+        if (!job.kind().equals("backup")) {
+            return "";
+        }
+        String waitsFor = safety.waitsFor();
+        return waitsFor != null
+                ? ", waiting for " + waitsFor
+                : safety.green() ? ", green (" + safety.reached() + ")" : "";
+    }
+
+    /** {@code , goes on as JOB} or {@code , will go on}; nothing for what is not checkpointed. */
+    static String successor(JobView job) {
+        if (job.state() != JobView.State.CHECKPOINTED || !job.kind().equals("backup")) {
+            return "";
+        }
+        return job.continuedBy() == null ? ", will go on" : ", goes on as " + job.continuedBy();
+    }
+
+    private static void identifier(StringBuilder text, String name, IdentifierView identifier) {
+        line(text, name, identifier.logical());
+        String physical = identifier.physical();
+        String refusal = identifier.refusal();
+        if (physical != null && !physical.equals(identifier.logical())) {
+            line(text, "", "-> " + physical);
+        } else if (refusal != null) {
+            line(text, "", "-> refused: " + refusal);
+        }
+    }
+
+    private static void line(StringBuilder text, String name, String value) {
+        text.append(String.format(Locale.ROOT, "  %-8s %s%n", name, value));
+    }
+}

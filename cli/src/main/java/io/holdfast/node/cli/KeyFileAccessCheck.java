@@ -1,0 +1,84 @@
+package io.holdfast.node.cli;
+
+import io.holdfast.chunk.bucket.AccessKeySource;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.nio.file.attribute.PosixFilePermission;
+import java.nio.file.attribute.UserPrincipal;
+import java.util.Optional;
+import java.util.Set;
+
+/** Checks that a node can read a bucket's key file. Root tries the bucket with it, but the node runs as another user. */
+final class KeyFileAccessCheck {
+    private KeyFileAccessCheck() {}
+
+    /**
+     * Checks a key that is in no file of its own.
+     *
+     * @return a warning, where the node has the key only if it is started like this command
+     * @throws CliException when the key is the caller's, and the node runs as somebody else
+     */
+    static Optional<String> check(AccessKeySource source, String caller, String node) {
+        if (!source.isOfProcess()) {
+            return Optional.empty();
+        }
+        if (!caller.equals(node)) {
+            throw new CliException(
+                    ExitCode.REFUSED,
+                    "The key would come from %s, but this command runs as %s and the node as %s. Nothing was changed."
+                            .formatted(source.description(), caller, node),
+                    "Put the key into a file and name it with --credentials, or run this as "
+                            + node
+                            + " in the node's environment.");
+        }
+        return Optional.of(
+                "The node finds this key only if it runs as %s with the same environment and home folder. For a systemd service, use --credentials."
+                        .formatted(caller));
+    }
+
+    /**
+     * Judges by owner and mode; a right of the group is taken to be meant for the node.
+     *
+     * @param ofNode a file that the node's user owns
+     * @return a warning, when everybody can read the key
+     * @throws CliException when the node cannot
+     */
+    static Optional<String> check(Path key, Path ofNode) throws IOException {
+        UserPrincipal node = Files.getOwner(ofNode);
+        requireReachable(key, node);
+        Set<PosixFilePermission> mode = Files.getPosixFilePermissions(key);
+        String mend = "chown %s %s && chmod 600 %s".formatted(node.getName(), key, key);
+        if (mode.contains(PosixFilePermission.OTHERS_READ)) {
+            return Optional.of("Every user of this machine may read the key. To end that: " + mend);
+        }
+        if (node.getName().equals("root")
+                || node.equals(Files.getOwner(key))
+                || mode.contains(PosixFilePermission.GROUP_READ)) {
+            return Optional.empty();
+        }
+        throw new CliException(
+                ExitCode.REFUSED,
+                "The node's user %s may not read %s. Nothing was changed."
+                        .formatted(node.getName(), key),
+                "Give it to that user, and run this again: " + mend);
+    }
+
+    private static void requireReachable(Path key, UserPrincipal node) throws IOException {
+        for (Path folder = key.toRealPath().getParent();
+                folder != null;
+                folder = folder.getParent()) {
+            Set<PosixFilePermission> mode = Files.getPosixFilePermissions(folder);
+            if (!node.getName().equals("root")
+                    && !node.equals(Files.getOwner(folder))
+                    && !mode.contains(PosixFilePermission.GROUP_EXECUTE)
+                    && !mode.contains(PosixFilePermission.OTHERS_EXECUTE)) {
+                throw new CliException(
+                        ExitCode.REFUSED,
+                        "The node's user %s may not enter %s. Nothing was changed."
+                                .formatted(node.getName(), folder),
+                        "Move the key to a place such as /etc/holdfast/s3-key, and run this again.");
+            }
+        }
+    }
+}

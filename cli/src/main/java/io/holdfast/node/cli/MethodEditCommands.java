@@ -1,0 +1,409 @@
+package io.holdfast.node.cli;
+
+import io.holdfast.agent.packages.MethodRollout;
+import io.holdfast.agent.packages.PackageFile;
+import io.holdfast.agent.packages.PackageFolder;
+import io.holdfast.agent.packages.PackageManifest;
+import io.holdfast.node.api.ApiException;
+import io.holdfast.node.api.MethodApi;
+import io.holdfast.node.api.Saved;
+import io.holdfast.standard.Release;
+import io.holdfast.standard.Source;
+import io.holdfast.transport.join.JoinToken;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.Base64;
+import java.util.List;
+import java.util.Objects;
+import java.util.Optional;
+import java.util.Set;
+import java.util.stream.Collectors;
+import org.jspecify.annotations.Nullable;
+import picocli.CommandLine.Command;
+import picocli.CommandLine.Mixin;
+import picocli.CommandLine.Option;
+import picocli.CommandLine.Parameters;
+
+/** The commands that change which packages there are, and who gets them. Each signs one statement. */
+final class MethodEditCommands {
+    private static final int FIRST_PERCENT = 5;
+
+    /** Every client has these built in, so even their first package replaces something. */
+    private static final Set<String> EVERYWHERE = Set.of(PackageManifest.AGENT, Source.FILES);
+
+    private MethodEditCommands() {}
+
+    private static int say(
+            MethodRepository repository, MethodRollout rollout, CommandOutput output, String more) {
+        Saved<MethodRollout> saved = repository.say(rollout);
+        output.saved(saved.with(MethodCommand.Shown.of(rollout, List.of())), text(rollout) + more);
+        return ExitCode.DONE;
+    }
+
+    private static String text(MethodRollout rollout) {
+        return "Method "
+                + rollout.name()
+                + ": "
+                + rollout.plan()
+                + ".\n"
+                + (rollout.next().isEmpty()
+                        ? ""
+                        : "See how it goes: holdfast method show "
+                                + rollout.name()
+                                + "\nThen give it to all: holdfast method rollout "
+                                + rollout.name()
+                                + "\n");
+    }
+
+    /** A version that a method has packages of. */
+    private static Release listed(MethodRollout rollout, String version) {
+        return Release.parse(version)
+                .filter(rollout.versions()::contains)
+                .orElseThrow(() ->
+                        new CliException(
+                                ExitCode.FAILED,
+                                "Method " + rollout.name() + " has no version " + version + ".",
+                                "It has " + rollout.versions() + "."));
+    }
+
+    private static boolean isAbove(Release version, Optional<Release> other) {
+        return other.filter(o -> o.compareTo(version) >= 0).isEmpty();
+    }
+
+    /** Adds a package. */
+    @Command(
+            name = "add",
+            description = {
+                "Put a package of a trusted vendor into the repository, at both sites.",
+                "A new method goes to all clients that need it. A newer version goes to 5 %% of them first."
+            },
+            footer = {"", "Example: holdfast method add tar-1.0.zip"})
+    static final class Add extends ApiCommand {
+        @Parameters(index = "0", paramLabel = "FILE", description = "The package.")
+        private @Nullable Path file;
+
+        @Option(
+                names = "--percent",
+                paramLabel = "N",
+                description = "Of its clients, rounded up, that get a newer version at once.")
+        private @Nullable Integer percent;
+
+        @Override
+        int run(ClusterClient cluster, CommandOutput output) throws IOException {
+            Path path = Objects.requireNonNull(file);
+            MethodRepository repository = new MethodRepository(cluster);
+            String sha256 = JoinToken.digest(path);
+            PackageManifest manifest = checked(path, repository);
+            MethodRollout.Item item =
+                    new MethodRollout.Item(
+                            manifest.version(),
+                            manifest.vendor(),
+                            manifest.platforms(),
+                            sha256,
+                            Files.size(path));
+            MethodRollout rollout =
+                    planned(repository, repository.rolloutOrNone(manifest.name()), item);
+            List<String> lacking = upload(repository, path, item, output);
+            output.saved(
+                    repository.say(rollout).with(MethodCommand.Shown.of(rollout, lacking)),
+                    "Added "
+                            + manifest.title()
+                            + " of "
+                            + manifest.vendor()
+                            + ". It may touch: "
+                            + manifest.reach()
+                            + ".\n"
+                            + text(rollout)
+                            + lacking.stream()
+                                    .map(line -> "! " + line + "\n")
+                                    .collect(Collectors.joining()));
+            return lacking.isEmpty() ? ExitCode.DONE : ExitCode.INCOMPLETE;
+        }
+
+        private static PackageManifest checked(Path path, MethodRepository repository)
+                throws IOException {
+            try (PackageFile file = PackageFile.open(path)) {
+                String vendor = file.manifest().vendor();
+                if (repository.keys(vendor).isEmpty()) {
+                    throw new CliException(
+                            ExitCode.REFUSED,
+                            "Refused " + path + ": its vendor " + vendor + " is not trusted.",
+                            "Get that vendor's key, compare its fingerprint, then: holdfast method trust FILE");
+                }
+                if (!file.isSignedBy(repository.keys(vendor))) {
+                    throw new CliException(
+                            ExitCode.REFUSED,
+                            "Refused "
+                                    + path
+                                    + ": no trusted key of vendor "
+                                    + vendor
+                                    + " has signed it.",
+                            "Ask the vendor. See the keys: holdfast method list");
+                }
+                file.verify();
+                return file.manifest();
+            } catch (PackageFile.InvalidPackage e) {
+                throw new CliException(
+                        ExitCode.REFUSED,
+                        "Refused " + path + ": " + e.getMessage() + ".",
+                        "Get it from its vendor again. Vendors, see: holdfast method sign --help");
+            }
+        }
+
+        private MethodRollout planned(
+                MethodRepository repository, MethodRollout before, MethodRollout.Item item) {
+            String name = before.name();
+            Release version = item.version();
+            if (before.packages().contains(item)) {
+                return before; // only its bytes are wanted again
+            }
+            if (item.platforms().stream().anyMatch(p -> before.item(version, p).isPresent())) {
+                throw new CliException(
+                        ExitCode.REFUSED,
+                        "The repository has another package of "
+                                + name
+                                + " "
+                                + version
+                                + " for that platform.",
+                        "A changed package needs a higher version.");
+            }
+            if (before.packages().size() >= MethodRollout.MOST_PACKAGES) {
+                throw new CliException(
+                        ExitCode.REFUSED,
+                        "Method "
+                                + name
+                                + " has "
+                                + before.packages().size()
+                                + " packages already.",
+                        "Remove an old one: holdfast method remove " + name + " VERSION");
+            }
+            MethodRollout rollout = before.with(item);
+            if (!isAbove(
+                    version, before.next().map(MethodRollout.Stage::version).or(before::current))) {
+                return rollout; // for another platform, or for a rollback to come
+            }
+            boolean replaces = before.current().isPresent() || EVERYWHERE.contains(name);
+            return repository.staged(
+                    rollout,
+                    version,
+                    Objects.requireNonNullElse(percent, replaces ? FIRST_PERCENT : 100));
+        }
+
+        /** Gives the package to every node, before the record names it. @return a line for each that lacks it */
+        private static List<String> upload(
+                MethodRepository repository,
+                Path path,
+                MethodRollout.Item item,
+                CommandOutput output)
+                throws IOException {
+            List<ClusterClient.NodeHealth> nodes = repository.nodes();
+            List<String> lacking = new ArrayList<>();
+            for (ClusterClient.NodeHealth node : nodes) {
+                String why = "it does not answer";
+                try (CommandOutput.Progress progress = output.progress()) {
+                    if (node.answered() || node.equals(nodes.getFirst())) {
+                        send(node, path, item, progress);
+                        continue;
+                    }
+                } catch (ApiException e) {
+                    if (node.equals(nodes.getFirst())) {
+                        throw e;
+                    }
+                    why = e.getMessage();
+                }
+                lacking.add(
+                        "Node "
+                                + node.node().id()
+                                + " lacks the package ("
+                                + why
+                                + "). It fetches it from another node when it can.");
+            }
+            return lacking;
+        }
+
+        private static void send(
+                ClusterClient.NodeHealth node,
+                Path path,
+                MethodRollout.Item item,
+                CommandOutput.Progress progress)
+                throws IOException {
+            String id = node.node().id();
+            long offset = 0;
+            while (offset < item.bytes()) {
+                progress.show(
+                        "To node "
+                                + id
+                                + ": "
+                                + CliFormat.bytes(offset)
+                                + " of "
+                                + CliFormat.bytes(item.bytes()));
+                String content =
+                        Base64.getEncoder().encodeToString(PackageFolder.part(path, offset));
+                long next =
+                        node.api()
+                                .uploadPackage(
+                                        new MethodApi.Part(
+                                                item.sha256(), item.bytes(), offset, content))
+                                .bytes();
+                if (next <= offset) {
+                    throw new ApiException(
+                            ApiException.Kind.FAILED,
+                            "Node " + id + " keeps no more of the package",
+                            "Repeat it");
+                }
+                offset = next;
+            }
+        }
+    }
+
+    /** Widens a roll-out. */
+    @Command(
+            name = "rollout",
+            description = "Give a newer version to more clients, or to all. Who has it keeps it.",
+            footer = {
+                "",
+                "Example: holdfast method rollout tar --percent 25",
+                "         holdfast method rollout tar"
+            })
+    static final class RollOut extends ApiCommand {
+        @Parameters(index = "0", paramLabel = "METHOD", description = "Its name.")
+        private String name = "";
+
+        @Parameters(
+                index = "1",
+                arity = "0..1",
+                paramLabel = "VERSION",
+                description = "Default: the newest that is handed out.")
+        private @Nullable String version;
+
+        @Option(
+                names = "--percent",
+                paramLabel = "N",
+                description = "Of its clients, rounded up. Default: 100.")
+        private int percent = 100;
+
+        @Override
+        int run(ClusterClient cluster, CommandOutput output) {
+            MethodRepository repository = new MethodRepository(cluster);
+            MethodRollout rollout = repository.rollout(name);
+            Release wanted =
+                    version != null
+                            ? listed(rollout, version)
+                            : rollout.next()
+                                    .map(MethodRollout.Stage::version)
+                                    .or(rollout::current)
+                                    .orElseThrow(() ->
+                                            new CliException(
+                                                    ExitCode.USAGE,
+                                                    "No version of " + name + " is handed out.",
+                                                    "Name one of " + rollout.versions() + "."));
+            if (!isAbove(wanted, rollout.current())) {
+                throw new CliException(
+                        ExitCode.REFUSED,
+                        "Every client of "
+                                + name
+                                + " has "
+                                + wanted
+                                + " already, or a higher version.",
+                        "To go back: holdfast method rollback " + name);
+            }
+            return say(repository, repository.staged(rollout, wanted, percent), output, "");
+        }
+    }
+
+    /** Takes clients back. */
+    @Command(
+            name = "rollback",
+            description =
+                    "Withdraw the newest version, and take every client back. Without this, agents refuse a lower version.",
+            footer = {"", "Example: holdfast method rollback tar"})
+    static final class RollBack extends ApiCommand {
+        @Parameters(index = "0", paramLabel = "METHOD", description = "Its name.")
+        private String name = "";
+
+        @Parameters(
+                index = "1",
+                arity = "0..1",
+                paramLabel = "VERSION",
+                description = "Back to this one. Default: the one before.")
+        private @Nullable String version;
+
+        @Override
+        int run(ClusterClient cluster, CommandOutput output) {
+            MethodRepository repository = new MethodRepository(cluster);
+            MethodRollout rollout = repository.rollout(name);
+            Optional<Release> to =
+                    version == null ? rollout.previous() : Optional.of(listed(rollout, version));
+            if (to.isEmpty() && !EVERYWHERE.contains(name)) {
+                throw new CliException(
+                        ExitCode.REFUSED,
+                        "Method " + name + " has no earlier version.",
+                        "Add one first, or remove the method: holdfast method remove " + name);
+            }
+            if (to.filter(v -> isAbove(v, rollout.current())).isPresent()) {
+                throw new CliException(
+                        ExitCode.REFUSED,
+                        "Version " + to.get() + " of " + name + " is no step back.",
+                        "To go on: holdfast method rollout " + name + " VERSION");
+            }
+            return say(
+                    repository,
+                    rollout.rolledBack(to),
+                    output,
+                    to.isEmpty() ? "Agents go back to what was installed by hand.\n" : "");
+        }
+    }
+
+    /** Removes packages. */
+    @Command(
+            name = "remove",
+            description =
+                    "Remove a version that is not handed out; or a whole method, also from the clients.",
+            footer = {"", "Example: holdfast method remove tar 1.0"})
+    static final class Remove extends ApiCommand {
+        @Parameters(index = "0", paramLabel = "METHOD", description = "Its name.")
+        private String name = "";
+
+        @Parameters(
+                index = "1",
+                arity = "0..1",
+                paramLabel = "VERSION",
+                description = "Default: all.")
+        private @Nullable String version;
+
+        @Mixin private ConfirmationOptions confirmation = new ConfirmationOptions();
+
+        @Override
+        int run(ClusterClient cluster, CommandOutput output) {
+            MethodRepository repository = new MethodRepository(cluster);
+            if (version == null) {
+                var _ = repository.method(name);
+                MethodRollout rollout = repository.rolloutOrNone(name);
+                confirmation.require(
+                        cluster.context().name(),
+                        "Every agent will remove its package of "
+                                + name
+                                + ". "
+                                + (EVERYWHERE.contains(name)
+                                        ? "It goes on with what was installed by hand."
+                                        : "Clients whose backups need it: "
+                                                + repository.users(name).size()
+                                                + ". Its old backups can then be restored only as files."),
+                        output);
+                return say(repository, rollout.without(rollout.versions()), output, "");
+            }
+            MethodRollout rollout = repository.rollout(name);
+            Release gone = listed(rollout, version);
+            MethodRollout rest = rollout.without(List.of(gone));
+            if (!rest.current().equals(rollout.current()) || !rest.next().equals(rollout.next())) {
+                throw new CliException(
+                        ExitCode.REFUSED,
+                        "Version " + gone + " of " + name + " is handed out.",
+                        "First: holdfast method rollback " + name);
+            }
+            return say(repository, rest, output, "Version " + gone + " is removed.\n");
+        }
+    }
+}

@@ -1,0 +1,107 @@
+package io.holdfast.node.cli;
+
+import io.holdfast.chunk.PassphraseSpellings;
+import io.holdfast.common.FileAccessCheck;
+import io.holdfast.standard.Letters;
+import io.holdfast.standard.TextFiles;
+import java.io.IOException;
+import java.nio.ByteBuffer;
+import java.nio.charset.Charset;
+import java.nio.charset.StandardCharsets;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.text.Normalizer;
+import java.util.Arrays;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
+
+/** Reads passphrases from a file or a prompt, never from a command line. */
+final class PassphraseReader {
+    private static final int MIN_CHARS = 8;
+    private static final long MAX_BYTES = 4096;
+
+    private PassphraseReader() {}
+
+    /**
+     * The first line of the file, or what is typed, with its {@link PassphraseSpellings}. The caller wipes it.
+     *
+     * @param isNew whether it is to seal a new cluster
+     */
+    static char[] read(@Nullable Path file, boolean isNew) throws IOException {
+        byte[] bytes =
+                file == null
+                        ? new String(prompt(isNew)).getBytes(StandardCharsets.UTF_8)
+                        : contents(file);
+        String line = TextFiles.firstLine(bytes);
+        String asBefore = firstLineAsUtf8(bytes);
+        Arrays.fill(bytes, (byte) 0);
+        if (line.length() < MIN_CHARS && (isNew || asBefore.length() < MIN_CHARS)) {
+            throw new CliException(
+                    ExitCode.USAGE,
+                    "The passphrase has fewer than " + MIN_CHARS + " characters.",
+                    "Choose a longer one: it opens every backup.");
+        }
+        String visible = Letters.normal(line, Normalizer.Form.NFC).stripTrailing();
+        return Stream.concat(
+                        Stream.of(visible.length() < MIN_CHARS ? line : visible, line, asBefore),
+                        savedByNotepad(line))
+                .distinct()
+                .collect(Collectors.joining("\n"))
+                .toCharArray();
+    }
+
+    /** What release 0.2 made of these words in each of Notepad's usual encodings, so that the words alone open such a cluster. */
+    private static Stream<String> savedByNotepad(String words) {
+        return Stream.of(
+                        ("\uFEFF" + words).getBytes(StandardCharsets.UTF_8),
+                        ("\uFEFF" + words).getBytes(StandardCharsets.UTF_16LE),
+                        words.getBytes(Charset.forName("windows-1252")))
+                .map(PassphraseReader::firstLineAsUtf8);
+    }
+
+    /** How release 0.2 read a passphrase file. */
+    private static String firstLineAsUtf8(byte[] bytes) {
+        return StandardCharsets.UTF_8
+                .decode(ByteBuffer.wrap(bytes))
+                .toString()
+                .lines()
+                .findFirst()
+                .orElse("");
+    }
+
+    private static byte[] contents(Path file) throws IOException {
+        FileAccessCheck.requireReadable(file);
+        if (!Files.isRegularFile(file)) {
+            throw new CliException(
+                    ExitCode.USAGE,
+                    "There is no passphrase file " + file + ".",
+                    "Write one whose first line is the passphrase, or leave the option out to be"
+                            + " asked.");
+        }
+        if (Files.size(file) > MAX_BYTES) {
+            throw new CliException(
+                    ExitCode.USAGE,
+                    "Passphrase file " + file + " is larger than " + MAX_BYTES + " bytes.",
+                    "Only its first line counts.");
+        }
+        return Files.readAllBytes(file);
+    }
+
+    private static char[] prompt(boolean twice) {
+        Terminal terminal =
+                Terminal.find()
+                        .orElseThrow(() ->
+                                new CliException(
+                                        ExitCode.USAGE,
+                                        "A passphrase is needed, and there is no terminal"
+                                                + " to ask at.",
+                                        "Use --passphrase-file FILE."));
+        char[] one = terminal.readPassword("Passphrase: ");
+        char[] two = twice ? terminal.readPassword("Again: ") : one;
+        if (one == null || two == null || !Arrays.equals(one, two)) {
+            throw new CliException(ExitCode.USAGE, "The two passphrases differ.", "Try again.");
+        }
+        return one;
+    }
+}

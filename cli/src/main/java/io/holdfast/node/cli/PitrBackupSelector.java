@@ -1,0 +1,86 @@
+package io.holdfast.node.cli;
+
+import io.holdfast.node.api.ApiException;
+import io.holdfast.node.api.Moment;
+import io.holdfast.node.api.Requests;
+import io.holdfast.standard.Source;
+import java.time.Instant;
+import java.time.temporal.ChronoUnit;
+import java.util.List;
+import java.util.Optional;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
+
+/**
+ * Finds the database backup that covers a point in time. Each backup has the dump before it and the logs since, so it is the
+ * first one that has ended after that moment.
+ */
+final class PitrBackupSelector {
+    /** The name by which a dump tells when it ended. */
+    private static final Pattern TAKEN = Pattern.compile("(?:.*/)?taken=([0-9T:-]{19}Z)");
+
+    private PitrBackupSelector() {}
+
+    /** @param text as for {@link BackupSelector}; a piece that is named by its id is taken as it is */
+    static BackupSelector find(ClusterClient cluster, String text, Instant moment) {
+        BackupSelector newest = BackupSelector.find(cluster, text, null);
+        Source source =
+                newest.named()
+                        .orElseThrow(() ->
+                                new CliException(
+                                        ExitCode.USAGE,
+                                        "--until plays the logs of a database, and "
+                                                + text
+                                                + " is none.",
+                                        "Name one, as db1:mariadb://shop, or choose a backup with --at."));
+        if (!newest.isNamedByClient(text)) {
+            return newest;
+        }
+        long micros = ChronoUnit.MICROS.between(Instant.EPOCH, moment);
+        List<BackupSelector> all =
+                BackupSelector.having(cluster, newest.piece().client(), source.toString());
+        Optional<BackupSelector> running =
+                all.stream()
+                        .filter(c -> c.piece().backupTime().micros() < micros)
+                        .findFirst()
+                        .filter(c ->
+                                taken(cluster, c).filter(end -> !end.isBefore(moment)).isPresent());
+        List<BackupSelector> later =
+                all.reversed().stream()
+                        .filter(c -> c.piece().backupTime().micros() >= micros)
+                        .toList();
+        // A dump that has failed is in no backup; one that has shrunk is just what is looked for.
+        return running.or(() ->
+                        later.stream()
+                                .filter(c ->
+                                        !c.piece().lacks().contains(source.toString())
+                                                || taken(cluster, c).isPresent())
+                                .findFirst())
+                .or(() -> later.stream().findFirst())
+                .orElseThrow(() ->
+                        new CliException(
+                                ExitCode.FAILED,
+                                "No backup of %s is newer than %s, so none has the logs until then."
+                                        .formatted(source, CliFormat.time(Moment.of(micros))),
+                                "If its server still has them, back up now, and repeat this: holdfast backup "
+                                        + newest.piece().clientName()
+                                        + ". If the database was dropped, create an empty one first."));
+    }
+
+    /** When its dump ended; empty when it has none, or its agent does not say. */
+    private static Optional<Instant> taken(ClusterClient cluster, BackupSelector choice) {
+        var listing =
+                new Requests.Listing(choice.piece().piece(), choice.path(), false, null, null);
+        try {
+            return cluster.read(api -> api.ls(listing)).stream()
+                    .map(entry -> TAKEN.matcher(entry.path()))
+                    .filter(Matcher::matches)
+                    .map(found ->
+                            TimeOptions.parse(
+                                    found.group(1), Instant.EPOCH, java.time.ZoneOffset.UTC))
+                    .findFirst();
+        } catch (ApiException | CliException e) {
+            return Optional.empty(); // the agent that restores checks the moment, too
+        }
+    }
+}

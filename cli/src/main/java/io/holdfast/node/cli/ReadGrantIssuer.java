@@ -1,0 +1,55 @@
+package io.holdfast.node.cli;
+
+import io.holdfast.node.init.ReadGrantInputs;
+import io.holdfast.standard.Resource;
+import java.io.IOException;
+import java.nio.file.Path;
+import java.util.Optional;
+import java.util.UUID;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Lets one client's agents read a data piece of another. Its key is opened here, with the passphrase, and
+ * sealed for them: no server ever has it.
+ */
+final class ReadGrantIssuer {
+    private ReadGrantIssuer() {}
+
+    /**
+     * Makes the grant, in base64url.
+     *
+     * @param reader name or id of the client whose agents will read it
+     * @param passphraseFile absent: asked for
+     * @return null when the piece is the reader's own, and none is needed
+     */
+    static @Nullable String make(
+            ClusterClient cluster,
+            UUID piece,
+            String reader,
+            @Nullable Path passphraseFile,
+            CommandOutput output)
+            throws IOException {
+        Optional<ReadGrantInputs> needed =
+                cluster.read(api -> ReadGrantInputs.prepare(api, piece, reader));
+        if (needed.isPresent()
+                && ClientCommand.isRevoked(
+                        cluster,
+                        ClientCommand.named(cluster, Resource.Type.CLIENT, reader).toResource())) {
+            throw new CliException(
+                    ExitCode.REFUSED,
+                    "Client " + reader + " is revoked, and gets no key to another's backup.",
+                    "Name another client, or let its new machine join first.");
+        }
+        needed.ifPresent(grant ->
+                output.note(
+                        "Client "
+                                + reader
+                                + " gets the key to all of this backup of "
+                                + grant.piece().clientName()
+                                + ", whatever part you choose."));
+        return needed.isEmpty()
+                ? null
+                : needed.get()
+                        .make(PassphraseReader.read(passphraseFile, false), cluster.identity());
+    }
+}

@@ -1,0 +1,68 @@
+package io.holdfast.node.cli;
+
+import io.holdfast.common.LogSanitizer;
+import java.util.ArrayList;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.TreeMap;
+import java.util.function.Consumer;
+
+/** The actions and findings of a {@link RecoveryRunner} command, for people and for programs. For one thread. */
+public final class RecoveryReport {
+    private static final int MAX_NAMED = 100;
+    private static final int MAX_CHARS = 1_000;
+
+    private final Consumer<String> progress;
+    private final Map<String, Object> facts = new LinkedHashMap<>();
+    private final List<String> lines = new ArrayList<>();
+    private final List<String> problems = new ArrayList<>();
+    private final List<String> next = new ArrayList<>();
+    private long problemCount;
+
+    RecoveryReport(Consumer<String> progress) {
+        this.progress = progress;
+    }
+
+    /** What is being done now; not kept. */
+    public void progress(String line) {
+        progress.accept(line);
+    }
+
+    /** A sentence of the result, and the same as fields of its JSON. */
+    public void say(String line, Map<String, ?> fields) {
+        lines.add(line);
+        facts.putAll(new TreeMap<>(fields));
+    }
+
+    /** Something that is not whole. All are counted, the first hundred named, in a line each: a client's words may be in it. */
+    public void problem(String what) {
+        if (problemCount++ < MAX_NAMED) {
+            problems.add(LogSanitizer.of(what, MAX_CHARS));
+        }
+    }
+
+    /** Whether there was no problem so far. */
+    public boolean isClean() {
+        return problemCount == 0;
+    }
+
+    /** What the person does next. */
+    public void next(String step) {
+        next.add(step);
+    }
+
+    void print(CommandOutput output) {
+        Map<String, Object> value = new LinkedHashMap<>(facts);
+        value.put("problemCount", problemCount);
+        value.put("problems", problems);
+        value.put("next", next);
+        List<String> text = new ArrayList<>(lines);
+        problems.forEach(problem -> text.add("! " + problem));
+        if (problemCount > MAX_NAMED) {
+            text.add("! and " + CliFormat.count(problemCount - MAX_NAMED) + " more");
+        }
+        next.forEach(step -> text.add("Next: " + step));
+        output.result(value, String.join("\n", text));
+    }
+}

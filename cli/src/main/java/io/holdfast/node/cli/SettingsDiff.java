@@ -1,0 +1,123 @@
+package io.holdfast.node.cli;
+
+import io.holdfast.agent.proto.v1.Setting;
+import io.holdfast.agent.proto.v1.SettingsDocument;
+import io.holdfast.common.TerminalText;
+import java.util.ArrayList;
+import java.util.Collections;
+import java.util.HexFormat;
+import java.util.List;
+import java.util.Locale;
+import java.util.Map;
+import java.util.Optional;
+import java.util.SortedSet;
+import java.util.TreeSet;
+import java.util.stream.Collectors;
+
+/**
+ * The differences between a reference device's settings and those that a group was given last. A thief may have chosen them, so nothing
+ * is left out, and no name or value makes a line of its own. Pure.
+ *
+ * @param before empty where nothing is known of that
+ */
+record SettingsDiff(Optional<SettingsDocument> before, SettingsDocument now) {
+    /** Whether devices would get anything else. The tag counts: it says which of them do. */
+    boolean any() {
+        return before.filter(old ->
+                        old.getTag().equals(now.getTag())
+                                && old.getSettingsList().equals(now.getSettingsList()))
+                .isEmpty();
+    }
+
+    /** @param withLines whether values are shown, which may be secrets */
+    String text(boolean withLines) {
+        if (!any()) {
+            return "as the group was given it last.";
+        }
+        List<String> text = new ArrayList<>();
+        text.add(
+                before.isEmpty()
+                        ? "no backup is at hand that the group was given before, so all is new:"
+                        : "other than the group was given it last:");
+        before.map(SettingsDocument::getTag)
+                .filter(tag -> !tag.equals(now.getTag()))
+                .ifPresent(tag -> text.add("  Its tag was '" + tag + "'"));
+        Map<String, List<Setting>> old =
+                byName(before.orElse(SettingsDocument.getDefaultInstance()));
+        Map<String, List<Setting>> next = byName(now);
+        SortedSet<String> names = new TreeSet<>(old.keySet());
+        names.addAll(next.keySet());
+        for (String name : names) {
+            List<Setting> was = old.getOrDefault(name, List.of());
+            List<Setting> is = next.getOrDefault(name, List.of());
+            if (!was.equals(is)) {
+                text.add((was.isEmpty() ? "  + " : is.isEmpty() ? "  - " : "  ~ ") + shown(name));
+                differ(facts(was), facts(is), text);
+                if (withLines) {
+                    differ(lines(was), lines(is), text);
+                }
+            }
+        }
+        if (text.size() == 1 && before.isPresent()) {
+            text.add("  The settings stand in another order");
+        }
+        return String.join("\n", text);
+    }
+
+    /** An honest device has each name once. */
+    private static Map<String, List<Setting>> byName(SettingsDocument document) {
+        return document.getSettingsList().stream().collect(Collectors.groupingBy(Setting::getName));
+    }
+
+    private static List<String> facts(List<Setting> settings) {
+        return settings.stream()
+                .filter(one ->
+                        !one.toBuilder()
+                                .clearName()
+                                .clearValue()
+                                .build()
+                                .equals(Setting.getDefaultInstance()))
+                .map(one ->
+                        "(%s, mode %o, owner %s:%s)"
+                                .formatted(
+                                        one.getKind() == Setting.Kind.VALUE
+                                                ? "file"
+                                                : one.getKind().name().toLowerCase(Locale.ROOT),
+                                        one.getMode(),
+                                        one.getUser(),
+                                        one.getGroup()))
+                .toList();
+    }
+
+    private static List<String> lines(List<Setting> settings) {
+        List<String> lines = new ArrayList<>();
+        for (Setting one : settings) {
+            if (!one.getValue().isValidUtf8()) {
+                lines.add("(no text) " + HexFormat.of().formatHex(one.getValue().toByteArray()));
+            } else if (!one.getValue().isEmpty()) {
+                Collections.addAll(lines, one.getValue().toStringUtf8().split("\n", -1));
+            }
+        }
+        return lines;
+    }
+
+    /** Tells all from the first line that differs to the last. */
+    private static void differ(List<String> was, List<String> is, List<String> text) {
+        int most = Math.min(was.size(), is.size());
+        int head = 0;
+        while (head < most && was.get(head).equals(is.get(head))) {
+            head++;
+        }
+        int tail = 0;
+        while (head + tail < most
+                && was.get(was.size() - 1 - tail).equals(is.get(is.size() - 1 - tail))) {
+            tail++;
+        }
+        was.subList(head, was.size() - tail).forEach(line -> text.add("      - " + shown(line)));
+        is.subList(head, is.size() - tail).forEach(line -> text.add("      + " + shown(line)));
+    }
+
+    private static String shown(String text) {
+        return TerminalText.harmless(text).replace("\n", "\\x0a");
+    }
+}

@@ -1,0 +1,60 @@
+package io.holdfast.node.cli;
+
+import io.holdfast.standard.FormatException;
+import io.holdfast.standard.TimeParser;
+import java.time.Instant;
+import java.time.ZoneId;
+import java.time.temporal.ChronoUnit;
+import java.util.Arrays;
+import java.util.List;
+import java.util.stream.Stream;
+
+/** The time options of commands. {@link TimeParser} reads a span; each option takes the end of it that fits its purpose. */
+final class TimeOptions {
+    private TimeOptions() {}
+
+    /** {@link #latestBackupTime} in epoch microseconds, by this machine's clock and zone. */
+    static long micros(String text, long... backupMicros) {
+        List<Instant> backups =
+                Arrays.stream(backupMicros)
+                        .mapToObj(micros -> Instant.EPOCH.plus(micros, ChronoUnit.MICROS))
+                        .toList();
+        return ChronoUnit.MICROS.between(
+                Instant.EPOCH,
+                latestBackupTime(text, Instant.now(), ZoneId.systemDefault(), backups));
+    }
+
+    /**
+     * The bound of {@code --at}. Lists cut times off at the second or minute, so all of that second or minute counts.
+     *
+     * @param backups their times; they decide which is meant of a time that occurs twice when summer time ends
+     */
+    static Instant latestBackupTime(String text, Instant now, ZoneId zone, List<Instant> backups) {
+        TimeParser.Span span = span(text, now, zone);
+        return Stream.of(span, span.repeated())
+                .filter(one -> backups.stream().anyMatch(one::contains))
+                .findFirst()
+                .orElse(span)
+                .last();
+    }
+
+    /** The exact moment; a day means its end. */
+    static Instant parse(String text, Instant now, ZoneId zone) {
+        TimeParser.Span span = span(text, now, zone);
+        return span.isDay() ? span.last() : span.first();
+    }
+
+    /** The exact moment; a day means its beginning. */
+    static Instant parseStart(String text, Instant now, ZoneId zone) {
+        return span(text, now, zone).first();
+    }
+
+    private static TimeParser.Span span(String text, Instant now, ZoneId zone) {
+        try {
+            return TimeParser.parse(text, now, zone);
+        } catch (FormatException e) {
+            throw new CliException(
+                    ExitCode.USAGE, "'" + text + "' is no time.", "Expected " + e.expected() + ".");
+        }
+    }
+}

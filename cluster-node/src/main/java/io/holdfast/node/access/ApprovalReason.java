@@ -1,0 +1,239 @@
+package io.holdfast.node.access;
+
+import io.holdfast.common.LogSanitizer;
+import io.holdfast.modeswitch.AckPolicy;
+import io.holdfast.node.api.ApiException;
+import io.holdfast.node.api.Apis;
+import io.holdfast.node.api.Counts;
+import io.holdfast.node.api.GroupRestoreApi;
+import io.holdfast.node.api.NodeApi;
+import io.holdfast.node.api.PieceView;
+import io.holdfast.node.api.Requests;
+import io.holdfast.node.api.ResourceView;
+import io.holdfast.node.api.SiteApi;
+import io.holdfast.node.api.Sizes;
+import io.holdfast.node.jobs.GroupRestoreJob;
+import io.holdfast.node.service.DestructiveChanges;
+import io.holdfast.node.state.StateQueries;
+import io.holdfast.replication.state.ClusterState;
+import io.holdfast.replication.state.LegalHold;
+import io.holdfast.standard.Site;
+import java.time.Instant;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Optional;
+import java.util.Set;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The reason why a call needs a second person's approval.
+ *
+ * @param what goes on after "asks to"
+ * @param harm a sentence each
+ * @param details all that would change
+ * @param reason in the words of who asks
+ */
+record ApprovalReason(String what, List<String> harm, List<String> details, String reason) {
+    private static final int MOST_SAID = 300;
+
+    /** Names and reasons may be a thief's: each text is one line. */
+    ApprovalReason {
+        what = LogSanitizer.of(what, MOST_SAID);
+        harm = harm.stream().map(line -> LogSanitizer.of(line, Integer.MAX_VALUE)).toList();
+        details = details.stream().map(line -> LogSanitizer.of(line, Integer.MAX_VALUE)).toList();
+        reason = said(reason);
+    }
+
+    static String said(@Nullable String reason) {
+        return reason == null ? "" : LogSanitizer.of(reason, MOST_SAID);
+    }
+
+    static ApprovalReason plain(String what, String harm, @Nullable String reason) {
+        return new ApprovalReason(what, List.of(harm), List.of(), said(reason));
+    }
+
+    /** Whether some calls of this name are dangerous. A failover, the restore of one client and a revocation never wait. */
+    static boolean isPossible(String call) {
+        return Set.of(
+                        "putResource",
+                        "deleteResource",
+                        "change",
+                        "reconcileApply",
+                        "startGroupRestore",
+                        "expire",
+                        "release",
+                        "abandonSite",
+                        "changeSite",
+                        "ackPolicy",
+                        "autoFailover")
+                .contains(call);
+    }
+
+    /**
+     * Empty for a call that is harmless as the record stands.
+     *
+     * @param node asked whose pieces are to expire
+     */
+    static Optional<ApprovalReason> of(Apis.Call call, ClusterState state, NodeApi node) {
+        return switch (call.argument()) {
+            case Requests.Expire e ->
+                    Optional.of(expiry(e, e.pieces().stream().map(node::piece).toList()));
+            case GroupRestoreApi.GroupStart start ->
+                    GroupRestoreJob.find(state, start.id())
+                            .filter(job -> !job.terms().dryRun())
+                            .map(job -> overwriting(job, start.reason()));
+            case Requests.Release r -> Optional.of(release(r, state));
+            case Requests.Abandon a ->
+                    Optional.of(
+                            plain(
+                                    "declare site " + Site.ofWord(a.site()).word() + " lost",
+                                    "What that site alone may still refer to is not kept for its sake any more.",
+                                    a.reason()));
+            case SiteApi.SiteChange c
+                    when c.hosts().isEmpty()
+                            && c.node() == null
+                            && StateQueries.in(state).mbr().has(Site.ofWord(c.site())) ->
+                    Optional.of(removal(Site.ofWord(c.site())));
+            case Requests.ChooseAckPolicy p
+                    when state.ackPolicy() == AckPolicy.PROTECTION
+                            && AckPolicy.ofWord(p.policy()) != AckPolicy.PROTECTION ->
+                    Optional.of(
+                            plain(
+                                    "choose ack policy availability",
+                                    "Writes would be taken that one site alone has.",
+                                    p.reason()));
+            case Requests.AutoFailover a when state.autoFailover() && !a.on() ->
+                    Optional.of(
+                            plain(
+                                    "switch automatic failover off",
+                                    "DR would take over by command only.",
+                                    a.reason()));
+            case null, default ->
+                    ResourceEdits.of(call, state)
+                            .map(changes -> edit(changes, state))
+                            .filter(danger -> !danger.harm.isEmpty());
+        };
+    }
+
+    private static ApprovalReason expiry(Requests.Expire request, List<PieceView> pieces) {
+        List<String> what = new ArrayList<>();
+        if (!pieces.isEmpty()) {
+            what.add(
+                    pieces.size()
+                            + (pieces.size() == 1 ? " backup of " : " backups of ")
+                            + DestructiveChanges.some(
+                                    pieces.stream()
+                                            .map(PieceView::clientName)
+                                            .distinct()
+                                            .toList()));
+        }
+        if (request.unlistedOf() != null) {
+            what.add(
+                    "all pieces of "
+                            + request.unlistedOf()
+                            + " that the active site does not list");
+        }
+        return new ApprovalReason(
+                "expire " + String.join(", and ", what),
+                List.of("Deleted at both sites, once the time to undelete is over."),
+                pieces.stream()
+                        .map(p ->
+                                p.piece()
+                                        + ": "
+                                        + p.dataPiece()
+                                        + " of "
+                                        + p.clientName()
+                                        + ", "
+                                        + Instant.ofEpochSecond(p.backupTime().micros() / 1_000_000)
+                                        + ", "
+                                        + Sizes.of(p.sizeBytes()))
+                        .toList(),
+                said(request.reason()));
+    }
+
+    private static ApprovalReason release(Requests.Release request, ClusterState state) {
+        LegalHold hold =
+                state.holds().stream()
+                        .filter(h -> h.id().equals(request.hold()))
+                        .findFirst()
+                        .orElseThrow(() ->
+                                new ApiException(
+                                        ApiException.Kind.NOT_FOUND,
+                                        "There is no hold " + request.hold(),
+                                        "See: holdfast hold list"));
+        String held =
+                hold.client()
+                        .map(id ->
+                                ResourceEdits.stored(state, id)
+                                        .map(ResourceEdits::name)
+                                        .orElse("client " + id))
+                        .orElseGet(() -> "piece " + hold.piece().orElseThrow());
+        return plain(
+                "release the legal hold on " + held,
+                "What " + hold.who() + " has held (" + said(hold.reason()) + ") may expire again.",
+                request.reason());
+    }
+
+    private static ApprovalReason overwriting(GroupRestoreJob job, @Nullable String reason) {
+        GroupRestoreJob.Terms terms = job.terms();
+        List<String> details = new ArrayList<>(List.of("group restore " + job.id()));
+        for (GroupRestoreApi.GroupRule rule : terms.rules()) {
+            GroupRestoreApi.ReferenceBackup reference = terms.references().get(rule.reference());
+            details.add(
+                    "%s '%s': as %s was at %s, piece %s%s"
+                            .formatted(
+                                    rule.pattern() ? "tags like" : "tag",
+                                    rule.tag(),
+                                    reference.client(),
+                                    reference.backupTime(),
+                                    reference.piece(),
+                                    reference.revoked() ? "; that device was revoked since" : ""));
+        }
+        return new ApprovalReason(
+                "restore the settings of group "
+                        + terms.referenceGroup()
+                        + " to group "
+                        + terms.to(),
+                List.of(
+                        "The settings of up to "
+                                + Counts.of(terms.devices(), "device")
+                                + " are replaced; what no backup has of them is lost."),
+                details,
+                said(reason));
+    }
+
+    private static ApprovalReason removal(Site site) {
+        return new ApprovalReason(
+                "remove site " + site.word(),
+                List.of(
+                        site == Site.WITNESS
+                                ? "DR would take over by command only."
+                                : "Every backup would be UNPROTECTED.",
+                        "Afterwards the same command, given once more, revokes its nodes."),
+                List.of(),
+                "");
+    }
+
+    private static ApprovalReason edit(Requests.Changes changes, ClusterState state) {
+        List<String> harm = DestructiveChanges.of(state, changes).lines();
+        List<String> names =
+                Stream.concat(
+                                changes.put().stream().map(ResourceView::toResource),
+                                changes.delete().stream()
+                                        .flatMap(id -> ResourceEdits.stored(state, id).stream()))
+                        .map(ResourceEdits::name)
+                        .toList();
+        return new ApprovalReason(
+                (changes.put().isEmpty() ? "remove " : "change ") + DestructiveChanges.some(names),
+                harm,
+                ResourceEdits.lines(changes, state),
+                "");
+    }
+
+    /** Whether this does nothing that was not shown with another. */
+    boolean isWithin(ApprovalReason shown) {
+        return Set.copyOf(shown.harm).containsAll(harm)
+                && Set.copyOf(shown.details).containsAll(details);
+    }
+}

@@ -1,0 +1,121 @@
+package io.holdfast.node.access;
+
+import io.holdfast.node.api.ApprovalApi.State;
+import io.holdfast.replication.state.StateCommand;
+import io.holdfast.replication.state.VersionedResource;
+import io.holdfast.standard.Json;
+import io.holdfast.standard.JsonView;
+import io.holdfast.standard.Resource;
+import io.holdfast.standard.Rights;
+import java.time.Instant;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.UUID;
+import java.util.stream.Stream;
+
+/**
+ * The typed view of a resource of type {@code approval}: a request as the record keeps it. Only the leader writes one.
+ *
+ * @param version of the resource that it was read from
+ * @param call the name of a method of {@link NodeApi}, or {@link #ON}, {@link #OFF} or {@link #JOIN}
+ * @param argument of that method, as JSON
+ * @param rights of who asked: it is carried out with these
+ * @param signers who asked, then who approved
+ * @param state never LAPSED: that is told by the clock
+ */
+record ApprovalRequest(
+        UUID id,
+        long version,
+        String call,
+        String argument,
+        ApprovalReason danger,
+        Rights rights,
+        Instant asked,
+        List<Approver> signers,
+        State state,
+        String outcome) {
+    static final String ON = "four eyes on";
+    static final String OFF = "four eyes off";
+    static final String JOIN = "four eyes join";
+
+    static ApprovalRequest of(VersionedResource stored) {
+        JsonView info = Json.strings(stored.resource().info()).view();
+        return new ApprovalRequest(
+                stored.resource().id(),
+                stored.version(),
+                info.string("call"),
+                info.string("argument"),
+                new ApprovalReason(
+                        info.string("what"),
+                        info.string("harm").lines().toList(),
+                        info.string("details").lines().toList(),
+                        info.string("reason")),
+                Rights.parse(info.string("rights")),
+                Instant.parse(info.string("asked")),
+                Approver.parse(info.string("signers")),
+                State.valueOf(info.string("state")),
+                info.string("outcome"));
+    }
+
+    /** Refused by the record when somebody else has written it since it was read. */
+    StateCommand.PutResource write() {
+        Map<String, String> info = new HashMap<>();
+        info.put("call", call);
+        info.put("argument", argument);
+        info.put("what", danger.what());
+        info.put("harm", String.join("\n", danger.harm()));
+        info.put("details", String.join("\n", danger.details()));
+        info.put("reason", danger.reason());
+        info.put("rights", rights.toString());
+        info.put("asked", asked.toString());
+        info.put("signers", Approver.print(signers));
+        info.put("state", state.name());
+        info.put("outcome", outcome);
+        return new StateCommand.PutResource(
+                new Resource(
+                        id,
+                        "",
+                        "",
+                        id.toString(),
+                        Resource.Type.APPROVAL,
+                        info,
+                        Optional.empty(),
+                        Map.of()),
+                version);
+    }
+
+    Approver by() {
+        return signers.getFirst();
+    }
+
+    ApprovalRequest signedBy(Approver signer) {
+        return new ApprovalRequest(
+                id,
+                version,
+                call,
+                argument,
+                danger,
+                rights,
+                asked,
+                Stream.concat(signers.stream(), Stream.of(signer)).distinct().toList(),
+                state,
+                outcome);
+    }
+
+    /** Without what is large. */
+    ApprovalRequest ended(State how, String words) {
+        return new ApprovalRequest(
+                id,
+                version,
+                call,
+                "",
+                new ApprovalReason(danger.what(), danger.harm(), List.of(), danger.reason()),
+                rights,
+                asked,
+                signers,
+                how,
+                words);
+    }
+}

@@ -1,0 +1,43 @@
+package io.holdfast.node.access;
+
+import io.holdfast.node.api.NodeApi;
+import io.holdfast.node.api.Saved;
+import io.holdfast.node.service.LeaderRouter;
+import io.holdfast.node.state.ClusterLog;
+import io.holdfast.replication.state.ClusterState;
+import io.holdfast.replication.state.StateCommand;
+import java.util.List;
+import java.util.function.Function;
+import java.util.function.Supplier;
+
+/** The cluster state and its leader, as {@link ApprovalGate} needs them. */
+public interface ApprovalStore {
+    /** What is applied here. */
+    ClusterState state();
+
+    /** Does something at the leader of the active site: there, or here. */
+    <T> T atLeader(Function<NodeApi, T> there, Supplier<T> here);
+
+    /** Writes in order, whatever the ack policy: what waits may be the wish to change that. */
+    Saved<?> write(List<StateCommand> commands);
+
+    /** That of a running node. */
+    static ApprovalStore of(ClusterLog log, LeaderRouter router) {
+        return new ApprovalStore() {
+            @Override
+            public ClusterState state() {
+                return log.state();
+            }
+
+            @Override
+            public <T> T atLeader(Function<NodeApi, T> there, Supplier<T> here) {
+                return router.write(there, here);
+            }
+
+            @Override
+            public Saved<?> write(List<StateCommand> commands) {
+                return router.written(commands);
+            }
+        };
+    }
+}

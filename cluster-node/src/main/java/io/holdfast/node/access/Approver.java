@@ -1,0 +1,66 @@
+package io.holdfast.node.access;
+
+import io.holdfast.node.api.ApiException;
+import io.holdfast.node.api.Caller;
+import io.holdfast.node.client.SignedRequest;
+import io.holdfast.transport.tls.PeerIdentity;
+import io.holdfast.transport.tls.RevocationLookup;
+import java.security.cert.X509Certificate;
+import java.time.Instant;
+import java.util.Base64;
+import java.util.List;
+import java.util.stream.Collectors;
+
+/**
+ * A person who has signed an approval request. Only the key tells a person: whoever has the passphrase can have a certificate of any name.
+ *
+ * @param key the public one, in base64
+ * @param since when the certificate begins: what revocations go by
+ */
+record Approver(String name, String key, Instant since) {
+    /** @throws ApiException when the request is not signed */
+    static Approver of(Caller caller) {
+        if (!(caller.signed() instanceof SignedRequest request)) {
+            throw ApiException.forbidden(
+                    "Refused: four eyes count signatures, and this request of "
+                            + caller.id()
+                            + " has none",
+                    "Use the command or the console, which sign; see docs/api.md");
+        }
+        X509Certificate own = request.chain().getFirst();
+        return new Approver(
+                caller.id(),
+                Base64.getEncoder().encodeToString(own.getPublicKey().getEncoded()),
+                own.getNotBefore().toInstant());
+    }
+
+    static List<Approver> parse(String text) {
+        return text.lines()
+                .map(line -> line.split(" ", 3))
+                .map(words -> new Approver(words[0], words[1], Instant.parse(words[2])))
+                .toList();
+    }
+
+    static String print(List<Approver> signers) {
+        return signers.stream()
+                .map(s -> s.name + " " + s.key + " " + s.since)
+                .collect(Collectors.joining("\n"));
+    }
+
+    /** Whether both may be one person. */
+    boolean resembles(Approver other) {
+        return name.equals(other.name) || key.equals(other.key);
+    }
+
+    /** An API token is a program's, or its maker's second hand. */
+    boolean isToken() {
+        return name.startsWith("token.");
+    }
+
+    boolean isRevoked(RevocationLookup revocations) {
+        return revocations
+                .until(PeerIdentity.OPERATOR + "/" + name)
+                .filter(until -> !since.isAfter(until))
+                .isPresent();
+    }
+}

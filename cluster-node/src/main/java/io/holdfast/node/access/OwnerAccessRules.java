@@ -1,0 +1,336 @@
+package io.holdfast.node.access;
+
+import io.holdfast.node.api.ApiException;
+import io.holdfast.node.api.Apis;
+import io.holdfast.node.api.Caller;
+import io.holdfast.node.api.CatalogApi;
+import io.holdfast.node.api.EntryView;
+import io.holdfast.node.api.FindApi;
+import io.holdfast.node.api.FoundView;
+import io.holdfast.node.api.HistoryApi;
+import io.holdfast.node.api.HistoryView;
+import io.holdfast.node.api.JobView;
+import io.holdfast.node.api.NodeApi;
+import io.holdfast.node.api.OwnerApi;
+import io.holdfast.node.api.PieceView;
+import io.holdfast.node.api.Requests;
+import io.holdfast.node.jobs.OwnerCopyRestores;
+import io.holdfast.node.state.ClientOwnership;
+import io.holdfast.node.state.StateQueries;
+import io.holdfast.replication.state.ClusterState;
+import io.holdfast.replication.state.JobRecord;
+import io.holdfast.replication.state.JobState;
+import io.holdfast.replication.state.VersionedResource;
+import io.holdfast.standard.Identifier;
+import io.holdfast.standard.Resource;
+import java.time.Duration;
+import java.time.Instant;
+import java.util.List;
+import java.util.Objects;
+import java.util.Optional;
+import java.util.UUID;
+import java.util.function.Function;
+import java.util.function.Supplier;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The {@link Authorizer}'s rules for data owners: a few calls, about their own clients. What is
+ * somebody else's is answered exactly as what is not there. For one call.
+ */
+final class OwnerAccessRules {
+    /** Of one client within 24 hours. Where a policy counts backups, each new one ends an old one. */
+    static final int BACKUPS_A_DAY = 3;
+
+    /** The same of all jobs, however they end: the record keeps only so many. */
+    static final int JOBS_A_DAY = 60;
+
+    private static final int MOST_PIECES = 500;
+    private static final int MOST_DAYS = 31;
+
+    private final Caller caller;
+    private final ClusterState state;
+    private final NodeApi node;
+    private final Instant now;
+
+    OwnerAccessRules(Caller caller, ClusterState state, NodeApi node, Instant now) {
+        this.caller = caller;
+        this.state = state;
+        this.node = node;
+        this.now = now;
+    }
+
+    /** Makes a call as far as an owner may. */
+    Object answer(Apis.Call call) {
+        return switch (call.name()) {
+            // They tell of no client, or are made of the caller's own alone.
+            case "standing", "systems", "changeOwnAccount", "settings", "changeSettings" ->
+                    call.on(node);
+            case "messages" -> node.messages(client(argument(call, String.class)).id().toString());
+            case "writeMessage" -> {
+                OwnerApi.Writing writing = argument(call, OwnerApi.Writing.class);
+                yield node.writeMessage(
+                        new OwnerApi.Writing(
+                                client(writing.client()).id().toString(), writing.text()));
+            }
+            case "acknowledge" -> {
+                argument(call, OwnerApi.Acknowledgement.class)
+                        .ids()
+                        .forEach(id -> {
+                            var _ = client(String.valueOf(id));
+                        });
+                yield call.on(node);
+            }
+            case "find" -> versions(argument(call, FindApi.Search.class));
+            case "history" -> history(argument(call, HistoryApi.Period.class));
+            case "verdicts" -> node.verdicts(client(argument(call, String.class)).id().toString());
+            case "pieces" -> node.pieces(own(argument(call, Requests.PieceFilter.class)));
+            case "listPieces" -> listPieces(argument(call, Requests.PieceFilter.class));
+            case "piece" -> piece(argument(call, UUID.class));
+            case "ls" -> list(argument(call, Requests.Listing.class));
+            case "job" -> job(argument(call, UUID.class));
+            case "jobCourse", "restoreTest" -> {
+                var _ = job(argument(call, UUID.class));
+                yield call.on(node);
+            }
+            case "judge" -> {
+                var _ = job(argument(call, OwnerApi.Judgement.class).test().job());
+                yield call.on(node);
+            }
+            case "cancelJob" -> cancel(argument(call, UUID.class));
+            case "startBackup" -> backUp(argument(call, Requests.Backup.class));
+            case "startRestore" -> restore(argument(call, Requests.Restore.class));
+            default -> throw refusal("ask for " + call.route().replaceAll("\\?.*", ""));
+        };
+    }
+
+    private static <A> A argument(Apis.Call call, Class<A> type) {
+        return type.cast(Objects.requireNonNull(call.argument(), call.name()));
+    }
+
+    private boolean owns(@Nullable UUID client) {
+        return client != null && ClientOwnership.owns(state, caller, client);
+    }
+
+    private Resource client(@Nullable String nameOrId) {
+        String asked = Objects.toString(nameOrId, "");
+        return Stream.of(
+                        StateQueries.uuid(asked).flatMap(state::resource),
+                        state.resource(Resource.Type.CLIENT, asked))
+                .flatMap(Optional::stream)
+                .map(VersionedResource::resource)
+                .filter(client -> owns(client.id()))
+                .findFirst()
+                .orElseThrow(() -> none("system"));
+    }
+
+    private PieceView piece(UUID id) {
+        return own("backup", () -> node.piece(id), PieceView::client);
+    }
+
+    /** A restore tells of two clients: its log names the files of the one, and it may be of the time before a hand-over. */
+    private JobView job(UUID id) {
+        JobView job = own("job", () -> node.job(id), JobView::client);
+        if (job.kind().equals("restore")
+                && !owns(
+                        ClientOwnership.sourceOf(
+                                        Identifier.parse(
+                                                job.identifiers().getFirst().input().logical()))
+                                .orElse(job.client()))) {
+            throw none("job");
+        }
+        return job;
+    }
+
+    private FoundView versions(FindApi.Search search) {
+        Resource client = client(search.client());
+        return node.find(
+                new FindApi.Search(search.pattern(), true, client.id().toString(), null, 1));
+    }
+
+    private <T> T own(String what, Supplier<T> ask, Function<T, @Nullable UUID> client) {
+        T thing;
+        try {
+            thing = ask.get();
+        } catch (ApiException e) {
+            throw e.kind() == ApiException.Kind.NOT_FOUND ? none(what) : e;
+        }
+        if (!owns(client.apply(thing))) {
+            throw none(what);
+        }
+        return thing;
+    }
+
+    private HistoryView history(HistoryApi.Period period) {
+        require(
+                period.days() <= MOST_DAYS,
+                "ask a node for more than a month: the portal has the statistics");
+        return node.history(
+                period.client() == null
+                        ? period
+                        : new HistoryApi.Period(
+                                client(period.client()).id().toString(), period.days()));
+    }
+
+    private Requests.PieceFilter own(Requests.PieceFilter filter) {
+        return new Requests.PieceFilter(
+                client(filter.client()).id().toString(),
+                Math.min(filter.limit(), MOST_PIECES),
+                false,
+                filter.until());
+    }
+
+    /** An owner learns that the list may lack something, and nothing of the cluster's machines. */
+    private CatalogApi.PieceList listPieces(Requests.PieceFilter filter) {
+        CatalogApi.PieceList list = node.listPieces(own(filter));
+        return new CatalogApi.PieceList(
+                list.pieces(),
+                list.silent().isEmpty()
+                        ? List.of()
+                        : List.of(
+                                new CatalogApi.Silent(
+                                        "",
+                                        "",
+                                        null,
+                                        "A part of the backup system does not answer. Those that are listed can be restored.")));
+    }
+
+    private List<EntryView> list(Requests.Listing listing) {
+        var _ = piece(listing.piece());
+        require(
+                !listing.recursive() && listing.via() == null && listing.grant() == null,
+                "list more than a folder at a time, by the system's own agent");
+        return node.ls(listing);
+    }
+
+    private JobView cancel(UUID id) {
+        var _ = job(id);
+        require(
+                state.job(id).filter(ClientOwnership::haveAsked).isPresent(),
+                "cancel what a schedule or the backup team has started");
+        return node.cancelJob(id);
+    }
+
+    private JobView backUp(Requests.Backup asked) {
+        Resource client = client(asked.client());
+        require(asked.source() == null && !asked.snapshot(), "choose what is backed up, or how");
+        var backup =
+                new Requests.Backup(
+                        client.id().toString(),
+                        null,
+                        asked.level(),
+                        newJob(client, "backup", asked.operation()));
+        RecordGrowthLimit.require(state, backup);
+        return node.startBackup(backup);
+    }
+
+    /**
+     * Agents write as root, so the folder is never the owner's choice: it is where the files were, or a new one in the test folder.
+     * Another system must have the same owner, and not only the same person: other people have access to it.
+     */
+    private JobView restore(Requests.Restore asked) {
+        PieceView piece = piece(asked.piece());
+        Resource client = client(asked.targetClient());
+        Resource source = client(piece.client().toString());
+        boolean isOwn = client.equals(source);
+        require(
+                asked.grant() == null
+                        && ClientOwnership.of(state, client)
+                                .equals(ClientOwnership.of(state, source)),
+                "restore one owner's backup to another owner's system");
+        require(
+                isOwn
+                        || (OwnerCopyRestores.lends(state, source)
+                                && OwnerCopyRestores.lends(state, client)),
+                "restore one system's backup to another without a permit for both");
+        String target = asked.targetPath();
+        boolean isCopy =
+                ClientOwnership.of(state, client)
+                                .flatMap(owner -> OwnerCopyRestores.nameIn(owner, target))
+                                .isPresent()
+                        && Objects.toString(asked.overwrite(), "refuse").equals("refuse");
+        require(
+                (isCopy || (isOwn && target.equals(piece.root())))
+                        && Objects.toString(asked.from(), "").isEmpty()
+                        && !asked.numericOwners(),
+                "restore to any place but where the files were, or a new folder in the test folder");
+        var restore =
+                new Requests.Restore(
+                        piece.piece(),
+                        client.id().toString(),
+                        target,
+                        null,
+                        asked.include(),
+                        asked.overwrite(),
+                        asked.dryRun(),
+                        false,
+                        newJob(client, "restore", asked.operation()),
+                        null);
+        RecordGrowthLimit.require(state, restore);
+        return node.startRestore(restore);
+    }
+
+    /** The id of a job for which the client has room. */
+    private UUID newJob(Resource client, String kind, @Nullable UUID chosen) {
+        require(chosen == null, "choose the id of a job");
+        UUID id =
+                ClientOwnership.jobId(
+                        Caller.operation()
+                                .orElseThrow(() -> refusal("start a job without a signature")),
+                        client.id());
+        List<JobRecord> others =
+                state.jobsOf(client.id()).stream().filter(job -> !job.id().equals(id)).toList();
+        if (others.stream()
+                .anyMatch(job -> job.state() == JobState.OPEN && job.kind().equals(kind))) {
+            throw busy(
+                    "A " + kind + " of " + client.name() + " is running",
+                    "Wait until it has ended");
+        }
+        long since = now.minus(Duration.ofDays(1)).toEpochMilli() * 1000;
+        List<JobRecord> today =
+                others.stream()
+                        .filter(job -> job.openedMicros() > since && ClientOwnership.haveAsked(job))
+                        .toList();
+        if (kind.equals("backup")
+                && today.stream().filter(job -> job.row().isPresent()).count() >= BACKUPS_A_DAY) {
+            throw busy(
+                    client.name()
+                            + " was backed up "
+                            + BACKUPS_A_DAY
+                            + " times by its owners within a day",
+                    "For more, ask the backup team");
+        }
+        if (today.size() >= JOBS_A_DAY) {
+            throw busy(
+                    "The owners of "
+                            + client.name()
+                            + " have started "
+                            + JOBS_A_DAY
+                            + " jobs within a day",
+                    "For more, ask the backup team");
+        }
+        return id;
+    }
+
+    private void require(boolean allowed, String deed) {
+        if (!allowed) {
+            throw refusal(deed);
+        }
+    }
+
+    private static ApiException refusal(String deed) {
+        return ApiException.forbidden(
+                "Refused: a data owner may not " + deed, "Ask the backup team for it");
+    }
+
+    private static ApiException busy(String why, String next) {
+        return new ApiException(ApiException.Kind.REFUSED, why, next);
+    }
+
+    private static ApiException none(String what) {
+        return new ApiException(
+                ApiException.Kind.NOT_FOUND,
+                "You have no such " + what,
+                "If it should be yours, tell the backup team");
+    }
+}

@@ -1,0 +1,129 @@
+package io.holdfast.node.access;
+
+import io.holdfast.node.api.ApiException;
+import io.holdfast.node.api.Caller;
+import io.holdfast.node.api.Requests;
+import io.holdfast.replication.state.ClusterState;
+import io.holdfast.replication.state.VersionedResource;
+import io.holdfast.standard.Resource;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Optional;
+import java.util.Set;
+import java.util.UUID;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Limits how far non-administrators may grow the cluster state, which every node holds in memory. What makes it no larger
+ * is always taken, and so is what administrators and schedules add.
+ */
+final class RecordGrowthLimit {
+    /** Of all resources but those of data owners and users, which have bounds of their own, by {@link #weight}: some 12,000 clients. */
+    static final long RESOURCES = 32 << 20;
+
+    /** Of the identifiers of all jobs, in characters: thrice what the usual ones take. */
+    static final long JOBS = 16 << 20;
+
+    /** Jobs that name no more than this cannot fill the record, which forgets the oldest. */
+    private static final int USUAL_CHARS = 500;
+
+    private static final Set<Resource.Type> APART =
+            Set.of(
+                    Resource.Type.VERDICT,
+                    Resource.Type.OWNER,
+                    Resource.Type.OWNER_NOTE,
+                    Resource.Type.ACCOUNT);
+
+    private RecordGrowthLimit() {}
+
+    static void require(ClusterState state, Requests.Changes changes) {
+        long more =
+                changes.put().stream()
+                        .mapToLong(view ->
+                                Math.max(
+                                        0,
+                                        weight(view.toResource())
+                                                - ResourceEdits.stored(state, view.id())
+                                                        .map(RecordGrowthLimit::weight)
+                                                        .orElse(0L)))
+                        .sum();
+        if (more > 0
+                && more
+                                + state.resources().stream()
+                                        .map(VersionedResource::resource)
+                                        .filter(r -> !APART.contains(r.type()))
+                                        .mapToLong(RecordGrowthLimit::weight)
+                                        .sum()
+                        > RESOURCES) {
+            throw full(
+                    "the clients, groups and policies would take more than "
+                            + (RESOURCES >> 20)
+                            + " MiB of the cluster's record",
+                    "Remove what is not needed, or ask an administrator to add it");
+        }
+    }
+
+    /** Backups leave half of the places to restores. */
+    static void require(ClusterState state, Requests.Backup backup) {
+        requireJob(
+                state, backup.operation(), ClusterState.MAX_JOBS / 2, Stream.of(backup.source()));
+    }
+
+    static void require(ClusterState state, Requests.Restore restore) {
+        requireJob(
+                state,
+                restore.operation(),
+                ClusterState.MAX_JOBS,
+                Stream.<@Nullable String>concat(
+                        restore.include().stream(),
+                        Stream.of(restore.targetPath(), restore.from(), restore.grant())));
+    }
+
+    private static void requireJob(
+            ClusterState state,
+            @Nullable UUID operation,
+            int mostOpen,
+            Stream<@Nullable String> named) {
+        if (Optional.ofNullable(operation).or(Caller::operation).flatMap(state::job).isPresent()) {
+            return; // asked for again, it gets the answer of the first time
+        }
+        if (state.openJobs().size() >= mostOpen) {
+            throw full(
+                    mostOpen + " jobs are open",
+                    "Wait for them, or cancel some; see: holdfast jobs");
+        }
+        if (named.mapToLong(text -> Objects.toString(text, "").length() + 10).sum() > USUAL_CHARS
+                && state.jobs().stream()
+                                .flatMap(job -> job.job().pairs().stream())
+                                .mapToLong(pair ->
+                                        pair.input().toString().length()
+                                                + pair.output().toString().length())
+                                .sum()
+                        > JOBS) {
+            throw full(
+                    "jobs with long lists of paths have used up their share of the cluster's record",
+                    "Name fewer paths, or ask an administrator to start it");
+        }
+    }
+
+    /** About its bytes in memory. */
+    private static long weight(Resource resource) {
+        return 500L
+                + resource.domain().length()
+                + resource.category().length()
+                + resource.catalog().orElse("").length()
+                + weight(resource.info())
+                + weight(resource.optional());
+    }
+
+    private static long weight(Map<String, String> fields) {
+        return fields.entrySet().stream()
+                .mapToLong(field -> 64L + field.getKey().length() + field.getValue().length())
+                .sum();
+    }
+
+    private static ApiException full(String what, String next) {
+        return new ApiException(ApiException.Kind.REFUSED, "Refused: " + what, next);
+    }
+}

@@ -1,0 +1,211 @@
+package io.holdfast.node.access;
+
+import io.holdfast.node.api.ApiException;
+import io.holdfast.node.api.NodeApi;
+import io.holdfast.node.api.Requests;
+import io.holdfast.node.init.AgentPublicKey;
+import io.holdfast.node.init.ClientSecrets;
+import io.holdfast.node.init.DomainMoveFields;
+import io.holdfast.node.init.Invitation;
+import io.holdfast.node.service.DestructiveChanges;
+import io.holdfast.node.state.ClientOwnership;
+import io.holdfast.node.state.StateQueries;
+import io.holdfast.replication.state.ClusterState;
+import io.holdfast.standard.BackupRules;
+import io.holdfast.standard.ClientResource;
+import io.holdfast.standard.Endpoint;
+import io.holdfast.standard.Permission;
+import io.holdfast.standard.Resource;
+import io.holdfast.standard.Site;
+import io.holdfast.transport.auth.CertificateAuthority;
+import io.holdfast.transport.tls.PeerIdentity;
+import java.time.Instant;
+import java.util.Arrays;
+import java.util.HashMap;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+import java.util.UUID;
+import java.util.stream.Stream;
+
+/**
+ * Decides which resources a non-administrator may write, by type and by a client's old and new values. No write
+ * may give him, or a machine of his, more than he has. Pure.
+ */
+final class ResourceWriteRules {
+    private static final String AGENT = PeerIdentity.AGENT + "/";
+
+    private final ClientScope clients;
+    private final ClientScope administrator;
+    private final ClusterState state;
+    private final Map<String, Resource> added = new HashMap<>();
+
+    /** Whoever has one of these addresses decides what stands for it at DR. */
+    private final Set<Endpoint> foreign = new HashSet<>();
+
+    private ResourceWriteRules(ClientScope scope) {
+        this.clients = scope.to(Permission.CLIENTS);
+        this.administrator = scope.to(Permission.ADMINISTER);
+        this.state = scope.state();
+        StateQueries record = StateQueries.in(state);
+        record.devices().forEach(d -> foreign.add(d.storage()));
+        foreign.addAll(record.catalogAddresses());
+        record.clients().stream()
+                .filter(c -> !clients.has(c.id()))
+                .forEach(c -> foreign.add(c.view().address()));
+    }
+
+    /** The node behind the gate, when the caller may make all of these changes. */
+    static NodeApi allowed(ClientScope scope, Requests.Changes changes) {
+        if (Stream.of(Permission.CLIENTS, Permission.PLAN, Permission.MOVE)
+                .noneMatch(scope.rights()::maySomewhere)) {
+            throw scope.to(Permission.CLIENTS).refusal("change the record");
+        }
+        ResourceWriteRules writes = new ResourceWriteRules(scope);
+        changes.put().forEach(view -> writes.put(view.toResource()));
+        changes.delete().forEach(writes::delete);
+        RecordGrowthLimit.require(scope.state(), changes);
+        ClientScope expires = scope.to(Permission.EXPIRE);
+        for (StateQueries.Client client :
+                DestructiveChanges.of(scope.state(), changes).keptShorter()) {
+            if (!expires.has(client.id())) {
+                throw expires.refusal(
+                        "let backups of client " + client.view().name() + " end sooner");
+            }
+        }
+        return scope.api();
+    }
+
+    private void put(Resource next) {
+        Optional<Resource> old = ResourceEdits.stored(state, next.id());
+        old.ifPresent(this::requireOwn);
+        if (next.type() == Resource.Type.INVITATION) {
+            requireForNewClient(Invitation.of(next));
+            return;
+        }
+        requireOwn(next);
+        if (next.type() == Resource.Type.CLIENT) {
+            client(old, next);
+        }
+    }
+
+    private void delete(UUID id) {
+        requireOwn(
+                ResourceEdits.stored(state, id)
+                        .orElseThrow(() ->
+                                new ApiException(
+                                        ApiException.Kind.NOT_FOUND,
+                                        "There is no resource " + id,
+                                        "Check the id")));
+    }
+
+    private void requireOwn(Resource resource) {
+        ClientScope scope =
+                clients.to(
+                        switch (resource.type()) {
+                            case CLIENT, INVITATION -> Permission.CLIENTS;
+                            case GROUP, SCHEDULE, POLICY -> Permission.PLAN;
+                            case REPLICATION, CONTACT -> Permission.MOVE;
+                            default -> Permission.ADMINISTER;
+                        });
+        if (resource.type() == Resource.Type.INVITATION) {
+            requireNot(
+                    !isOwnInvitation(scope, resource), "withdraw " + ResourceEdits.name(resource));
+        } else if (!scope.isAll() && !scope.has(resource)) {
+            throw scope.refusal("change " + ResourceEdits.name(resource) + " so");
+        }
+    }
+
+    /** Whether it invites the agent of a client within reach, or of one that is gone. */
+    static boolean isOwnInvitation(ClientScope clients, Resource invitation) {
+        String subject = Invitation.of(invitation).subject();
+        return clients.rights().maySomewhere(Permission.CLIENTS)
+                && subject.startsWith(AGENT)
+                && StateQueries.uuid(subject.substring(AGENT.length()))
+                        .filter(id -> clients.has(id) || clients.state().resource(id).isEmpty())
+                        .isPresent();
+    }
+
+    /** Whoever takes an invitation is that client. And it must end when who invites is revoked, so it names him, and no later day. */
+    private void requireForNewClient(Invitation invitation) {
+        Resource client = added.get(invitation.subject());
+        requireNot(
+                client == null
+                        || !invitation
+                                .name()
+                                .equals(
+                                        "client/"
+                                                + client.name()
+                                                + "/"
+                                                + invitation.field(Invitation.SITE))
+                        || !invitation.by().equals(clients.who()),
+                "invite anybody but the agents of a client that is added with it");
+        requireBegun(invitation.since());
+    }
+
+    /** What begins later would outlive a revocation. */
+    private void requireBegun(Instant since) {
+        requireNot(
+                since.isAfter(clients.now().plus(CertificateAuthority.EARLY)),
+                "enrol an agent for a later day");
+    }
+
+    private void client(Optional<Resource> old, Resource next) {
+        String name = ResourceEdits.name(next);
+        ClientResource now = ClientResource.of(next);
+        Optional<ClientResource> was = old.map(ClientResource::of);
+        BackupRules rules = was.map(ClientResource::rules).orElse(BackupRules.NONE);
+        requireNot(
+                !rules.runBefore().equals(now.rules().runBefore())
+                        || !rules.runAfter().equals(now.rules().runAfter()),
+                "choose the programs that run on " + name);
+        requireNot(StateQueries.uuid(next.name()).isPresent(), "name a client like an id");
+        requireNot(
+                foreign.contains(now.address())
+                        && was.filter(w ->
+                                        w.address().equals(now.address())
+                                                && w.drAddress().equals(now.drAddress())
+                                                && w.name().equals(now.name()))
+                                .isEmpty(),
+                "give " + name + " an address that is somebody else's");
+        if (old.isEmpty()) {
+            agentKeys(next)
+                    .forEach(key -> key.map(AgentPublicKey::since).ifPresent(this::requireBegun));
+            added.put(AGENT + next.id(), next);
+            return;
+        }
+        requireNot(!keys(old.get()).equals(keys(next)), "change the keys of " + name);
+        requireNot(
+                !was.orElseThrow().owner().equals(now.owner())
+                        && (ClientOwnership.of(state, next).isPresent()
+                                || ClientOwnership.of(state, old.get()).isPresent()),
+                "choose who restores and certifies " + name + " in the portal");
+        for (Permission permission : Permission.values()) {
+            ClientScope scope = clients.to(permission);
+            requireNot(
+                    scope.has(next) && !scope.has(old.get()),
+                    "move " + name + " to where he may " + permission.deed());
+        }
+    }
+
+    private static List<Optional<AgentPublicKey>> agentKeys(Resource client) {
+        return Arrays.stream(Site.values()).map(site -> AgentPublicKey.of(client, site)).toList();
+    }
+
+    private static List<Object> keys(Resource client) {
+        return List.of(
+                agentKeys(client),
+                ClientSecrets.fields(client),
+                client.optional().getOrDefault(DomainMoveFields.MOVE, ""),
+                DomainMoveFields.former(client),
+                ClientResource.of(client).domainKey());
+    }
+
+    private void requireNot(boolean tried, String deed) {
+        if (tried) {
+            throw administrator.refusal(deed);
+        }
+    }
+}

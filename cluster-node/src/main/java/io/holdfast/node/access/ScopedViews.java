@@ -1,0 +1,344 @@
+package io.holdfast.node.access;
+
+import io.holdfast.node.api.CatalogApi;
+import io.holdfast.node.api.JobSearchApi;
+import io.holdfast.node.api.JobView;
+import io.holdfast.node.api.NodeApi;
+import io.holdfast.node.api.PieceView;
+import io.holdfast.node.api.ReconcileView;
+import io.holdfast.node.api.Requests;
+import io.holdfast.node.api.ResourceView;
+import io.holdfast.node.api.RetentionView;
+import io.holdfast.node.api.StatusView;
+import io.holdfast.node.api.StatusView.Need;
+import io.holdfast.node.init.ClientSecrets;
+import io.holdfast.node.view.SpaceHealthChecks;
+import io.holdfast.replication.state.JobRecord;
+import io.holdfast.replication.state.PendingExpiry;
+import io.holdfast.replication.state.StateCommand;
+import io.holdfast.standard.Permission;
+import io.holdfast.standard.Resource;
+import io.holdfast.standard.Rights;
+import io.holdfast.transport.tls.PeerIdentity;
+import java.lang.reflect.RecordComponent;
+import java.util.ArrayList;
+import java.util.Arrays;
+import java.util.Comparator;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+import java.util.TreeMap;
+import java.util.UUID;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
+
+/** Filters results for non-administrators: their own clients, no unneeded sealed keys, file names only where they may restore. */
+final class ScopedViews {
+    /** Begins the fields of a domain key that the passphrase opens. */
+    static final String SLOT = "slot.";
+
+    private static final String CLIENT = "client ";
+    private static final String AGENT = PeerIdentity.AGENT + "/";
+
+    private ScopedViews() {}
+
+    static List<ResourceView> resources(ClientScope scope, List<ResourceView> all) {
+        return all.stream().flatMap(view -> resource(scope, view).stream()).toList();
+    }
+
+    private static Optional<ResourceView> resource(ClientScope scope, ResourceView view) {
+        Resource resource = view.toResource();
+        Rights rights = scope.rights();
+        ClientScope changes = scope.to(Permission.CLIENTS);
+        Optional<ResourceView> whole = Optional.of(view);
+        return switch (resource.type()) {
+            case GROUP, SCHEDULE, POLICY, DEVICE, CATALOG, CONTACT -> whole;
+            case REPLICATION, REHEARSAL, REVOCATION, OPERATOR, OWNER, PORTAL, METHOD, VENDOR ->
+                    whole.filter(_ -> scope.isAll());
+            // Who changes a client writes its secrets back as they were.
+            case CLIENT ->
+                    whole.filter(_ -> scope.has(resource))
+                            .map(v ->
+                                    changes.has(resource)
+                                            ? v
+                                            : blank(v, ClientSecrets.fields(resource).keySet()));
+            case ALERT ->
+                    whole.filter(_ -> scope.isAll()).map(v -> blank(v, v.optional().keySet()));
+            // Whoever has these slots can guess at the passphrase, and nobody sees it.
+            case DOMAIN_KEY -> whole.map(v -> rights.may(Permission.MOVE) ? v : withoutSlots(v));
+            case INVITATION ->
+                    whole.filter(_ ->
+                            rights.may(Permission.AUDIT)
+                                    || ResourceWriteRules.isOwnInvitation(changes, resource));
+            case SIGN_ON -> whole.filter(_ -> rights.may(Permission.AUDIT));
+            default -> Optional.empty();
+        };
+    }
+
+    /** That there are such fields stays true. */
+    private static ResourceView blank(ResourceView view, Set<String> fields) {
+        Map<String, String> free = new HashMap<>(view.optional());
+        fields.forEach(field -> free.put(field, ""));
+        return with(view, Map.of("optional", free));
+    }
+
+    private static ResourceView withoutSlots(ResourceView key) {
+        Map<String, String> info = new HashMap<>(key.info());
+        info.keySet().removeIf(field -> field.startsWith(SLOT));
+        return with(key, Map.of("info", info));
+    }
+
+    static ReconcileView reconcile(ClientScope scope, ReconcileView report) {
+        return with(
+                report,
+                Map.of(
+                        "settings",
+                        report.settings().stream().map(s -> setting(scope, s)).toList()));
+    }
+
+    static ReconcileView.Setting setting(ClientScope scope, ReconcileView.Setting s) {
+        return new ReconcileView.Setting(
+                s.item(),
+                s.resource(),
+                s.type(),
+                s.classification(),
+                s.detail(),
+                version(scope, s.base()),
+                version(scope, s.theirs()),
+                version(scope, s.ours()));
+    }
+
+    private static @Nullable ResourceView version(ClientScope scope, @Nullable ResourceView view) {
+        return view == null
+                ? null
+                : resource(scope.to(Permission.VIEW), view)
+                        .orElseGet(
+                                () -> with(view, Map.of("info", Map.of(), "optional", Map.of())));
+    }
+
+    // ---------------------------------------------------------------- within a scope
+
+    static StatusView status(ClientScope scope) {
+        StatusView all = scope.api().status();
+        return with(
+                all,
+                Map.of(
+                        "clients", scope.only(all.clients(), StatusView.ClientState::id),
+                        "needs",
+                                all.needs().stream()
+                                        .flatMap(need -> need(scope, need).stream())
+                                        .toList(),
+                        "alarms",
+                                all.alarms().stream()
+                                        .filter(a ->
+                                                client(a.subject()).filter(scope::has).isPresent())
+                                        .toList(),
+                        "openJobs", scope.only(scope.state().openJobs(), JobRecord::client).size(),
+                        "unprotectedPieces",
+                                scope.only(scope.state().unprotectedPieces(), JobRecord::client)
+                                        .size(),
+                        "notes",
+                                List.of(
+                                        "You are shown the clients of a "
+                                                + scope.rights().title()
+                                                + ".")));
+    }
+
+    /** What is wrong with the cluster concerns everybody; where its words may name other clients, they are left away. */
+    private static Optional<Need> need(ClientScope scope, Need need) {
+        Optional<String> client = client(need.subject());
+        if (client.isPresent()) {
+            return client.filter(scope::has).map(_ -> need);
+        }
+        if (Set.of("alarm", "approval").contains(need.kind())) {
+            return Optional.empty();
+        }
+        return Optional.of(
+                need.subject().matches("replication|(site|node) .*")
+                        ? SpaceHealthChecks.withoutClients(need)
+                        : new Need(
+                                need.kind(),
+                                need.subject(),
+                                "An administrator has to look after "
+                                        + need.subject()
+                                        + " ("
+                                        + need.kind()
+                                        + ")",
+                                "holdfast status"));
+    }
+
+    private static Optional<String> client(String subject) {
+        return Stream.of(CLIENT, AGENT)
+                .filter(subject::startsWith)
+                .map(start -> subject.substring(start.length()))
+                .findFirst();
+    }
+
+    /** Asks the catalogs once for each client of the scope. */
+    static List<PieceView> pieces(ClientScope scope, Requests.PieceFilter filter) {
+        if (filter.client() != null) {
+            return scope.forClient(filter.client()).pieces(filter);
+        }
+        return newest(
+                ofEachClient(scope, filter).flatMap(own -> scope.api().pieces(own).stream()),
+                filter);
+    }
+
+    static CatalogApi.PieceList listPieces(ClientScope scope, Requests.PieceFilter filter) {
+        if (filter.client() != null) {
+            return scope.forClient(filter.client()).listPieces(filter);
+        }
+        List<CatalogApi.PieceList> lists =
+                ofEachClient(scope, filter).map(scope.api()::listPieces).toList();
+        Map<String, CatalogApi.Silent> silent = new TreeMap<>();
+        lists.forEach(list -> list.silent().forEach(one -> silent.put(one.catalog(), one)));
+        return new CatalogApi.PieceList(
+                newest(lists.stream().flatMap(list -> list.pieces().stream()), filter),
+                List.copyOf(silent.values()));
+    }
+
+    private static Stream<Requests.PieceFilter> ofEachClient(
+            ClientScope scope, Requests.PieceFilter filter) {
+        return scope.clients().stream().map(c -> with(filter, Map.of("client", c.id().toString())));
+    }
+
+    private static List<PieceView> newest(Stream<PieceView> pieces, Requests.PieceFilter filter) {
+        return pieces.sorted(
+                        Comparator.comparingLong((PieceView p) -> p.backupTime().micros())
+                                .thenComparing(PieceView::piece)
+                                .reversed())
+                .limit(Math.clamp(filter.limit(), 1, Requests.PieceFilter.MOST))
+                .toList();
+    }
+
+    static RetentionView retention(ClientScope scope) {
+        RetentionView all = scope.api().retention();
+        return new RetentionView(
+                all.policies(),
+                all.pieces().stream().filter(p -> scope.has(p.clientName())).toList());
+    }
+
+    /** Whether a hold, or a data piece that is to end, is of a client within reach. */
+    static boolean isOwn(ClientScope scope, UUID id) {
+        return scope.state()
+                .ending(id)
+                .flatMap(PendingExpiry::piece)
+                .map(StateCommand.Expiring::client)
+                .or(() ->
+                        scope.state().holds().stream()
+                                .filter(h -> h.id().equals(id))
+                                .findFirst()
+                                .flatMap(h ->
+                                        h.client()
+                                                .or(() ->
+                                                        h.piece()
+                                                                .map(p ->
+                                                                        scope.api()
+                                                                                .piece(p)
+                                                                                .client()))))
+                .filter(scope::has)
+                .isPresent();
+    }
+
+    // ---------------------------------------------------------------- jobs
+
+    /** Asks for ever more, until enough of them are the caller's, or the record has no more. */
+    static List<JobView> jobs(ClientScope scope, Requests.JobFilter filter) {
+        NodeApi api = filter.client() == null ? scope.api() : scope.forClient(filter.client());
+        int wanted = Math.max(1, filter.limit());
+        for (int asked = wanted; ; asked = Math.clamp(8L * asked, 1, Integer.MAX_VALUE)) {
+            List<JobView> all = api.jobs(with(filter, Map.of("limit", asked)));
+            List<JobView> own = scope.only(all, JobView::client);
+            if (own.size() >= wanted || all.size() < asked) {
+                return own.stream().limit(wanted).map(job -> job(scope, job)).toList();
+            }
+        }
+    }
+
+    /** Also of a job that was just asked for: an operation id that is taken answers with whoever's job has it. */
+    static JobView job(ClientScope scope, JobView job) {
+        ClientScope sees = scope.to(Permission.VIEW);
+        if (!sees.has(job.client())) {
+            throw sees.refusal("see job " + job.id());
+        }
+        if (scope.to(Permission.RESTORE).has(job.client())) {
+            return job;
+        }
+        boolean backup = job.kind().equals("backup");
+        List<JobView.LogLine> log = new ArrayList<>(job.log());
+        log.removeIf(line -> !backup || !line.path().isEmpty() || line.message().contains("/"));
+        if (log.size() < job.log().size()) {
+            log.add(
+                    new JobView.LogLine(
+                            "INFO",
+                            "",
+                            "Lines that may name files are for those who may restore; left out: "
+                                    + (job.log().size() - log.size())));
+        }
+        return backup
+                ? job.withLog(log)
+                : with(
+                        job,
+                        Map.of(
+                                "log",
+                                log,
+                                "identifiers",
+                                List.of(),
+                                "message",
+                                withheld(job.message())));
+    }
+
+    static JobSearchApi.Found found(ClientScope scope, JobSearchApi.Search search) {
+        JobSearchApi.Found found = scope.api().searchJobs(search);
+        return with(
+                found, Map.of("rows", found.rows().stream().map(row -> row(scope, row)).toList()));
+    }
+
+    static JobSearchApi.Course course(ClientScope scope, UUID id) {
+        JobSearchApi.Course course = scope.api().jobCourse(id);
+        if (!scope.has(course.job().clientName())) {
+            throw scope.refusal("see job " + id);
+        }
+        return with(course, Map.of("job", row(scope, course.job())));
+    }
+
+    private static JobSearchApi.Row row(ClientScope scope, JobSearchApi.Row row) {
+        return row.kind().equals("backup") || scope.to(Permission.RESTORE).has(row.clientName())
+                ? row
+                : with(row, Map.of("message", withheld(row.message())));
+    }
+
+    /** What a restore says names its files. */
+    private static String withheld(String message) {
+        return message.isEmpty() ? "" : "Its message is shown to those who may restore";
+    }
+
+    /** A copy of a record with other values in some fields; views have dozens. */
+    @SuppressWarnings("unchecked") // made by the constructor of its own class
+    private static <R extends Record> R with(R record, Map<String, Object> changed) {
+        RecordComponent[] fields = record.getClass().getRecordComponents();
+        Map<String, Object> left = new HashMap<>(changed);
+        try {
+            Object[] values = new Object[fields.length];
+            for (int i = 0; i < fields.length; i++) {
+                Object other = left.remove(fields[i].getName());
+                values[i] = other == null ? fields[i].getAccessor().invoke(record) : other;
+            }
+            if (!left.isEmpty()) {
+                throw new NoSuchFieldException(left.keySet().toString());
+            }
+            return (R)
+                    record.getClass()
+                            .getConstructor(
+                                    Arrays.stream(fields)
+                                            .map(RecordComponent::getType)
+                                            .toArray(Class<?>[]::new))
+                            .newInstance(values);
+        } catch (ReflectiveOperationException e) {
+            throw new IllegalStateException(
+                    "Cannot narrow a " + record.getClass().getSimpleName(), e);
+        }
+    }
+}

@@ -1,0 +1,186 @@
+package io.holdfast.node.audit;
+
+import io.holdfast.common.DurableFile;
+import io.holdfast.replication.state.AuditChain;
+import io.holdfast.replication.state.ClusterState;
+import io.holdfast.replication.state.EpochRecord;
+import io.holdfast.standard.AuditEntry;
+import io.holdfast.standard.NotedDeed;
+import java.io.IOException;
+import java.io.InputStream;
+import java.nio.charset.StandardCharsets;
+import java.nio.file.Files;
+import java.nio.file.NoSuchFileException;
+import java.nio.file.Path;
+import java.nio.file.StandardCopyOption;
+import java.nio.file.StandardOpenOption;
+import java.util.Arrays;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Locale;
+import java.util.Set;
+import java.util.UUID;
+import java.util.stream.Stream;
+
+/**
+ * This node's copy of the whole audit log: a file for each part, named by its first entry. Nothing in it is believed unless the
+ * record proves it, and nothing is thrown away: a file that says something else is first copied into the folder {@code aside}.
+ * One thread at a time may write.
+ */
+final class AuditArchive {
+    private static final int MOST_BYTES = AuditEntry.PART * NotedDeed.MOST_CHARS;
+
+    /** Ends the name of a file aside whose entries have yet to be carried into the chain. */
+    private static final String TO_CARRY = ".to-carry";
+
+    private final Path folder;
+
+    AuditArchive(Path folder) {
+        this.folder = folder;
+    }
+
+    Path file(long part) {
+        return folder.resolve(
+                String.format(Locale.ROOT, "%012d.jsonl", part * AuditEntry.PART + 1));
+    }
+
+    /** The finished lines within so many bytes of a file; none when it is not there. */
+    static List<String> lines(Path file, int mostBytes) throws IOException {
+        try (InputStream in = Files.newInputStream(file)) {
+            List<String> lines =
+                    List.of(
+                            new String(in.readNBytes(mostBytes), StandardCharsets.UTF_8)
+                                    .split("\n", -1));
+            return lines.subList(0, lines.size() - 1);
+        } catch (NoSuchFileException e) {
+            return List.of();
+        }
+    }
+
+    /** What the file of a part says. */
+    List<String> read(long part) throws IOException {
+        return lines(file(part), MOST_BYTES);
+    }
+
+    /** Whether the file of a part ends with this hash: a quick look, and no proof. */
+    boolean endsWith(long part, String hash) throws IOException {
+        byte[] end = bytes(List.of(AuditEntry.end(hash)));
+        try (InputStream in = Files.newInputStream(file(part))) {
+            in.skipNBytes(Files.size(file(part)) - end.length);
+            return Arrays.equals(in.readNBytes(end.length), end);
+        } catch (NoSuchFileException e) {
+            return false;
+        }
+    }
+
+    /**
+     * Makes the file of a part say what the record proves, durably. Where it goes on beyond the newest part's lines, it stays: a
+     * record that is read from disk, or catches up, knows less for a while.
+     *
+     * @return whether it was damaged: it had lines that no failover explains
+     */
+    boolean write(long part, List<String> proved, ClusterState state) throws IOException {
+        List<String> found = read(part);
+        int same = 0;
+        while (same < Math.min(found.size(), proved.size())
+                && found.get(same).equals(proved.get(same))) {
+            same++;
+        }
+        if (same == proved.size() && found.size() <= AuditEntry.PART) {
+            return false;
+        }
+        if (same > 0 && same == found.size() && Files.size(file(part)) == bytes(found).length) {
+            Files.write(
+                    file(part),
+                    bytes(proved.subList(same, proved.size())),
+                    StandardOpenOption.APPEND,
+                    StandardOpenOption.DSYNC);
+            return false;
+        }
+        boolean damaged = false;
+        if (same < found.size()) {
+            damaged = !isLeftBehind(found.subList(same, found.size()), state);
+            if (!damaged && part == state.auditChain().newestPart()) {
+                setAsideAfter(part);
+            }
+            setAside(
+                    part,
+                    damaged ? ".damaged" : TO_CARRY,
+                    damaged ? found : found.subList(same, found.size()));
+        }
+        Files.createDirectories(folder);
+        DurableFile.writePrivate(file(part), bytes(proved));
+        return damaged;
+    }
+
+    /** Whether these are sound entries of another epoch, in a cluster whose history has branched. */
+    private static boolean isLeftBehind(List<String> lines, ClusterState state) {
+        List<AuditEntry> entries =
+                lines.stream().flatMap(l -> AuditEntry.read(l).stream()).toList();
+        Set<String> known = new HashSet<>();
+        Set<String> forked = new HashSet<>();
+        for (EpochRecord epoch : state.epochs()) {
+            if (state.isFork(epoch.change().epoch())) {
+                forked.addAll(known);
+            }
+            known.add(epoch.change().epoch().toString());
+        }
+        return entries.size() == lines.size()
+                && entries.stream()
+                        .allMatch(e -> forked.contains(e.epoch()) || !known.contains(e.epoch()));
+    }
+
+    /** The last one first, so that the rest is found again after a crash. */
+    private void setAsideAfter(long part) throws IOException {
+        long last = part;
+        while (Files.exists(file(last + 1))) {
+            last++;
+        }
+        for (; last > part; last--) {
+            setAside(last, TO_CARRY, read(last));
+            Files.delete(file(last));
+        }
+    }
+
+    private void setAside(long part, String ending, List<String> lines) throws IOException {
+        Path aside = Files.createDirectories(folder.resolve("aside"));
+        DurableFile.syncParent(aside);
+        byte[] bytes = bytes(lines);
+        DurableFile.writePrivate(
+                aside.resolve(
+                        file(part).getFileName() + "." + UUID.nameUUIDFromBytes(bytes) + ending),
+                bytes);
+    }
+
+    /** The oldest deeds that a failover left behind and that the chain still lacks; none when all have entered. */
+    List<NotedDeed> toCarry(AuditChain chain, int most) throws IOException {
+        List<Path> files;
+        try (Stream<Path> all = Files.list(folder.resolve("aside"))) {
+            files = all.filter(f -> f.toString().endsWith(TO_CARRY)).sorted().toList();
+        } catch (NoSuchFileException e) {
+            return List.of();
+        }
+        for (Path file : files) {
+            List<NotedDeed> lacking =
+                    lines(file, MOST_BYTES).stream()
+                            .flatMap(l -> AuditEntry.read(l).stream())
+                            .map(AuditEntry::noted)
+                            .filter(n -> !chain.has(n, true))
+                            .limit(most)
+                            .toList();
+            if (!lacking.isEmpty()) {
+                return lacking;
+            }
+            Files.move(
+                    file,
+                    file.resolveSibling(
+                            file.getFileName().toString().replace(TO_CARRY, ".carried")),
+                    StandardCopyOption.ATOMIC_MOVE);
+        }
+        return List.of();
+    }
+
+    private static byte[] bytes(List<String> lines) {
+        return (String.join("\n", lines) + "\n").getBytes(StandardCharsets.UTF_8);
+    }
+}

@@ -1,0 +1,282 @@
+package io.holdfast.node.audit;
+
+import io.holdfast.node.api.ApiException;
+import io.holdfast.node.api.AuditApi;
+import io.holdfast.node.api.Origin;
+import io.holdfast.node.state.IdleBackoff;
+import io.holdfast.node.view.HealthChecks;
+import io.holdfast.replication.state.AuditChain;
+import io.holdfast.replication.state.ClusterState;
+import io.holdfast.replication.state.StateCommand;
+import io.holdfast.standard.Deed;
+import io.holdfast.standard.Epoch;
+import io.holdfast.standard.NotedDeed;
+import java.io.IOException;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.time.Instant;
+import java.time.InstantSource;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Syncs this node's audit log: archives the cluster state's chain, fetches older parts from peers, submits spooled entries. While nothing
+ * changes, a round touches neither disk nor network. Thread-safe; rounds are made by one thread.
+ */
+public final class AuditLogSync implements AutoCloseable {
+    private static final Logger LOG = LoggerFactory.getLogger(AuditLogSync.class);
+    private static final Duration BUSY = Duration.ofMillis(200);
+    private static final Duration CALM = Duration.ofSeconds(30);
+    private static final Duration RETRY = Duration.ofSeconds(3);
+
+    /** A part that nobody had is asked for again after this time, or when other nodes are there. */
+    private static final Duration ASK_AGAIN = Duration.ofMinutes(10);
+
+    private static final int PARTS_A_ROUND = 4;
+
+    private final AuditPeers peers;
+    private final AuditSpool spool;
+    private final AuditArchive archive;
+    private final InstantSource clock;
+
+    /** Parts whose files are not what the record proves, each with the time from which to ask for it. */
+    private final Map<Long, Instant> wanted = new java.util.concurrent.ConcurrentSkipListMap<>();
+
+    private final Object entering = new Object();
+    private List<String> asked = List.of();
+    private AuditChain filed = AuditChain.EMPTY;
+    private Epoch filedIn = ClusterState.NO_EPOCH;
+    private boolean mayHaveToCarry = true;
+    private volatile String diskProblem = "";
+    private volatile String holdUp = "";
+    private @Nullable Thread thread;
+
+    /** For the archive in this folder; nothing is done before {@link #start}. */
+    public AuditLogSync(Path folder, AuditSpool spool, AuditPeers peers, InstantSource clock) {
+        this.archive = new AuditArchive(folder);
+        this.spool = spool;
+        this.peers = peers;
+        this.clock = clock;
+    }
+
+    /** What this node answers of the audit log. */
+    public AuditApi api() {
+        return new AuditService(this, archive, spool, peers);
+    }
+
+    /** Makes rounds, on a thread of its own. */
+    public void start(IdleBackoff backoff) {
+        thread =
+                Thread.ofVirtual()
+                        .name("audit")
+                        .start(() -> {
+                            try {
+                                while (true) {
+                                    Duration pause = round() ? BUSY : RETRY;
+                                    backoff.rest(pause, isFetching() ? pause : CALM);
+                                }
+                            } catch (InterruptedException e) {
+                                LOG.debug("stopped");
+                            }
+                        });
+    }
+
+    /** Does some of what there is to do. @return false when something has failed */
+    boolean round() {
+        try {
+            if (peers.state().isSeeded()) {
+                AuditChain chain = peers.state().auditChain();
+                try {
+                    chain = file();
+                    fetch();
+                    diskProblem = "";
+                } catch (IOException e) {
+                    failed(e); // all the more reason to hand in what waits
+                }
+                spool.forget(chain);
+                handIn(chain);
+            }
+            holdUp = "";
+            return diskProblem.isEmpty();
+        } catch (ApiException e) {
+            holdUp = String.valueOf(e.getMessage());
+        } catch (IOException | RuntimeException e) {
+            failed(e);
+        }
+        return false;
+    }
+
+    private void failed(Exception e) {
+        if (diskProblem.isEmpty() && !Thread.currentThread().isInterrupted()) {
+            LOG.error("The audit log is not kept; it is tried again", e);
+        }
+        diskProblem = e.toString();
+    }
+
+    /** Why this node cannot keep the audit log, while it is so. */
+    public Stream<HealthChecks.Fact> facts() {
+        return problem().stream().map(why -> new HealthChecks.Fact.AuditNotKept(peers.self(), why));
+    }
+
+    Optional<String> problem() {
+        return Stream.of(diskProblem, spool.problem()).filter(p -> !p.isEmpty()).findFirst();
+    }
+
+    /** Why the leader has not taken what waits; empty when it has, or there is none. */
+    String holdUp() {
+        return holdUp;
+    }
+
+    /** Brings the archive up with the record, as far as that has the entries. @return the chain that it has followed */
+    synchronized AuditChain file() throws IOException {
+        ClusterState state = peers.state();
+        AuditChain chain = state.auditChain();
+        if (!chain.head().equals(filed.head())) {
+            long first = state.epoch().equals(filedIn) ? Math.max(0, filed.newestPart()) : 0;
+            for (long part = first; part <= chain.newestPart(); part++) {
+                if (part >= chain.newestPart() - 1) {
+                    write(part, chain.lines(part), state);
+                } else if (!archive.endsWith(part, chain.seal(part))) {
+                    mend(part);
+                }
+            }
+            filed = chain;
+            filedIn = state.epoch();
+        }
+        return chain;
+    }
+
+    private synchronized void write(long part, List<String> proved, ClusterState state)
+            throws IOException {
+        mayHaveToCarry = true;
+        if (archive.write(part, proved, state)) {
+            LOG.warn(
+                    "{} was not what the record proves. It is mended; what it said is in the folder aside",
+                    archive.file(part));
+            spool.note(
+                    new Deed(
+                            "node " + peers.self(),
+                            "mend audit log",
+                            archive.file(part).getFileName().toString(),
+                            Deed.Result.DONE,
+                            "the file was not what the record proves; what it said is kept in the folder aside"),
+                    Origin.NONE);
+        }
+        wanted.remove(part);
+    }
+
+    /** Has the file of a part put right by the next rounds. */
+    void mend(long part) {
+        wanted.put(part, Instant.EPOCH);
+    }
+
+    /** The same, but no sooner than it was meant to be: two nodes that lack a part must not keep each other asking. */
+    void suspect(long part) {
+        wanted.putIfAbsent(part, Instant.EPOCH);
+    }
+
+    private boolean isFetching() {
+        return wanted.containsValue(Instant.EPOCH);
+    }
+
+    private void fetch() throws IOException {
+        if (wanted.isEmpty()) {
+            return;
+        }
+        List<String> there = peers.others().stream().filter(peers::isThere).toList();
+        if (!there.equals(asked)) {
+            wanted.keySet().forEach(this::mend);
+            asked = there;
+        }
+        Instant now = clock.instant();
+        for (long part :
+                wanted.entrySet().stream()
+                        .filter(e -> !e.getValue().isAfter(now))
+                        .map(Map.Entry::getKey)
+                        .limit(PARTS_A_ROUND)
+                        .toList()) {
+            // The first try may meet a node that is just starting.
+            wanted.put(part, now.plus(Instant.EPOCH.equals(wanted.get(part)) ? CALM : ASK_AGAIN));
+            if (take(part, peers.state().auditChain().lines(part))
+                    || take(part, archive.read(part))) {
+                continue;
+            }
+            for (String node : there) {
+                try {
+                    if (take(part, peers.ask(node).auditPart(part))) {
+                        break;
+                    }
+                } catch (ApiException e) {
+                    LOG.debug("node {} does not give part {}: {}", node, part, e.getMessage());
+                }
+            }
+        }
+    }
+
+    /** Files the lines if the record proves them. @return whether the part is wanted no more */
+    private synchronized boolean take(long part, List<String> lines) throws IOException {
+        ClusterState state = peers.state();
+        if (part > state.auditChain().newestPart()) {
+            wanted.remove(part);
+        } else if (state.auditChain().flaw(part, lines).isEmpty()) {
+            write(part, lines, state);
+        }
+        return !wanted.containsKey(part);
+    }
+
+    private void handIn(AuditChain chain) throws IOException {
+        Optional<String> leader = peers.leader();
+        if (leader.isEmpty() || peers.state().draining().isPresent()) {
+            return;
+        }
+        List<NotedDeed> own = spool.oldest(StateCommand.MAX_DEEDS);
+        boolean carried = own.isEmpty();
+        List<NotedDeed> deeds = carried ? toCarry(chain) : own;
+        if (leader.get().equals(peers.self())) {
+            if (!deeds.isEmpty() || chain.size() == 0) {
+                enter(peers.self(), deeds, carried);
+                spool.forget(file());
+            }
+        } else if (!deeds.isEmpty()) {
+            peers.ask(leader.get())
+                    .enterDeeds(
+                            new AuditApi.NotedDeeds(
+                                    deeds.stream().map(NotedDeed::line).toList(), carried));
+        }
+    }
+
+    private synchronized List<NotedDeed> toCarry(AuditChain chain) throws IOException {
+        List<NotedDeed> deeds =
+                mayHaveToCarry ? archive.toCarry(chain, StateCommand.MAX_DEEDS) : List.of();
+        mayHaveToCarry = !deeds.isEmpty();
+        return deeds;
+    }
+
+    /** At the leader: enters a node's deeds. The record lets old entries go for them, so these are filed first. */
+    void enter(String node, List<NotedDeed> deeds, boolean carried) throws IOException {
+        synchronized (entering) {
+            AuditChain chain = file();
+            if (chain.size() > 0 && deeds.stream().allMatch(d -> chain.has(d, carried))) {
+                return;
+            }
+            peers.submit(new StateCommand.DeedsNoted(node, deeds, carried));
+        }
+    }
+
+    @Override
+    public void close() {
+        if (thread != null) {
+            thread.interrupt();
+            try {
+                thread.join(RETRY);
+            } catch (InterruptedException e) {
+                Thread.currentThread().interrupt();
+            }
+        }
+    }
+}

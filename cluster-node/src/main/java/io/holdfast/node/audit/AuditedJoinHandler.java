@@ -1,0 +1,50 @@
+package io.holdfast.node.audit;
+
+import io.holdfast.node.api.ApiException;
+import io.holdfast.node.api.Audit;
+import io.holdfast.node.api.Origin;
+import io.holdfast.node.rest.JoinHandler;
+import io.holdfast.replication.state.ClusterState;
+import io.holdfast.standard.Deed;
+import io.holdfast.standard.Json;
+import io.holdfast.transport.join.JoinRequest;
+import java.util.Optional;
+import java.util.UUID;
+import java.util.function.Supplier;
+
+/** Audits each attempt to join with a token, and whether the token was valid. */
+public record AuditedJoinHandler(JoinHandler inner, Audit audit, Supplier<ClusterState> record)
+        implements JoinHandler {
+    @Override
+    public Optional<String> script(UUID invitation) {
+        return inner.script(invitation);
+    }
+
+    @Override
+    public Json claim(JoinRequest request, String from) {
+        String name =
+                record.get()
+                        .resource(request.invitation())
+                        .map(r -> r.resource().name())
+                        .orElse("");
+        Deed deed = new Deed("(newcomer)", "use invitation", name, Deed.Result.DONE, "");
+        Origin origin = new Origin(from, "");
+        try {
+            Json answer = inner.claim(request, from);
+            audit.note(deed, origin);
+            return answer;
+        } catch (ApiException e) {
+            if (e.kind()
+                    != ApiException.Kind
+                            .UNAVAILABLE) { // a newcomer tries each node, until one leads
+                audit.note(AuditDescriptions.thrown(deed, e), origin);
+            }
+            throw e;
+        }
+    }
+
+    @Override
+    public Json done(JoinRequest request) {
+        return inner.done(request);
+    }
+}

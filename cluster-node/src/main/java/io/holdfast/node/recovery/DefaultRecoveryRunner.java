@@ -1,0 +1,55 @@
+package io.holdfast.node.recovery;
+
+import io.holdfast.common.config.ConfigException;
+import io.holdfast.node.cli.RecoveryReport;
+import io.holdfast.node.cli.RecoveryRunner;
+import io.holdfast.node.config.NodeConfig;
+import io.holdfast.node.init.UnlockedMbr;
+import java.io.IOException;
+import java.nio.file.Path;
+import java.security.SecureRandom;
+import java.time.InstantSource;
+import java.util.Optional;
+import java.util.function.Consumer;
+
+/** The {@link RecoveryRunner} that uses the system's clock and random source. */
+public final class DefaultRecoveryRunner implements RecoveryRunner {
+    private final InstantSource clock = InstantSource.system();
+    private final SecureRandom random = new SecureRandom();
+
+    /** For the service loader. */
+    public DefaultRecoveryRunner() {}
+
+    @Override
+    public void recover(
+            UnlockedMbr mbr,
+            RecoveryRunner.Request wish,
+            Consumer<String> confirm,
+            RecoveryReport findings)
+            throws IOException, ConfigException, InterruptedException {
+        new NodeRecovery(mbr, wish, findings, clock, random).run(confirm);
+    }
+
+    @Override
+    public void verify(UnlockedMbr mbr, Optional<Path> store, int samples, RecoveryReport findings)
+            throws IOException, InterruptedException {
+        new RecoveryDryRun(mbr, findings, clock, random).run(store, samples);
+    }
+
+    @Override
+    public void rebuildCatalog(NodeConfig node, Path store, boolean anew, RecoveryReport findings)
+            throws IOException {
+        try (OfflineCatalog catalog = new OfflineCatalog(node, findings, clock)) {
+            catalog.rebuild(store, anew);
+        }
+    }
+
+    @Override
+    public void moveCatalog(
+            NodeConfig node, Optional<NodeConfig.MariaDb> to, RecoveryReport findings)
+            throws IOException, ConfigException {
+        try (OfflineCatalog catalog = new OfflineCatalog(node, findings, clock)) {
+            catalog.move(to);
+        }
+    }
+}

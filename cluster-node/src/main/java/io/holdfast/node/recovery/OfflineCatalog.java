@@ -1,0 +1,182 @@
+package io.holdfast.node.recovery;
+
+import io.holdfast.catalog.CatalogDatabase;
+import io.holdfast.catalog.CatalogDatabaseConfig;
+import io.holdfast.catalog.CatalogMigration;
+import io.holdfast.chunk.folder.StoreReader;
+import io.holdfast.common.BindAddress;
+import io.holdfast.common.DurableFile;
+import io.holdfast.common.config.ConfigException;
+import io.holdfast.node.api.ApiException;
+import io.holdfast.node.cli.RecoveryReport;
+import io.holdfast.node.config.NodeConfig;
+import io.holdfast.node.config.NodeYamlEditor;
+import io.holdfast.node.init.ClusterFolderLayout;
+import io.holdfast.node.stores.CatalogLocation;
+import io.holdfast.node.stores.CatalogRowBuilder;
+import io.holdfast.node.stores.StateBackupFile;
+import io.holdfast.replication.state.ClusterState;
+import io.holdfast.standard.TextFiles;
+import java.io.IOException;
+import java.net.InetSocketAddress;
+import java.net.ServerSocket;
+import java.nio.charset.StandardCharsets;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.nio.file.StandardCopyOption;
+import java.time.InstantSource;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+
+/** The catalog of a node that does not run. While this is open it holds the catalog's port, so that the node cannot start. */
+final class OfflineCatalog implements AutoCloseable {
+    private final NodeConfig node;
+    private final NodeConfig.Catalog catalog;
+    private final RecoveryReport findings;
+    private final InstantSource clock;
+    private final ServerSocket port;
+
+    OfflineCatalog(NodeConfig node, RecoveryReport findings, InstantSource clock)
+            throws IOException {
+        this.node = node;
+        this.findings = findings;
+        this.clock = clock;
+        this.catalog =
+                node.catalog()
+                        .orElseThrow(() ->
+                                new ApiException(
+                                        ApiException.Kind.USAGE,
+                                        "Node " + node.node() + " serves no catalog.",
+                                        "See where each is served: holdfast catalog list"));
+        String owner = Files.getOwner(node.data()).getName();
+        if (System.getProperty("user.name", "").equals("root") && !owner.equals("root")) {
+            throw new ApiException(
+                    ApiException.Kind.USAGE,
+                    node.data()
+                            + " belongs to "
+                            + owner
+                            + ", who could not use what root writes there.",
+                    "Run this as that user: runuser -u " + owner + " -- ...");
+        }
+        int number = node.listen().catalog().orElseThrow();
+        this.port = new ServerSocket();
+        try {
+            port.bind(new InetSocketAddress(BindAddress.host(node.listen().host()), number));
+        } catch (IOException e) {
+            port.close();
+            throw new ApiException(
+                    ApiException.Kind.REFUSED,
+                    "Nothing was done: "
+                            + node.listen().at(number)
+                            + " is not free here ("
+                            + e.getMessage()
+                            + ").",
+                    "Stop node " + node.node() + ", and run this on its machine.");
+        }
+    }
+
+    void rebuild(Path store, boolean anew) throws IOException {
+        if (anew && catalog.mariaDb().isPresent()) {
+            throw new ApiException(
+                    ApiException.Kind.USAGE,
+                    "--anew sets no MariaDB database aside.",
+                    "Name an empty one in " + node.file() + ", and leave --anew out.");
+        }
+        findings.progress("Reading the indexes of " + store);
+        try (StoreReader reader = new StoreReader(store)) {
+            Optional<StateBackupFile> copy =
+                    StateBackupFile.read(
+                            store,
+                            ClusterFolderLayout.readClusterKey(node.identity()),
+                            findings::problem);
+            if (copy.isEmpty()) {
+                findings.problem(
+                        "Store "
+                                + store
+                                + " has no copy of the record: what failed jobs left is listed, too.");
+            }
+            if (anew) {
+                setAside();
+            }
+            try (CatalogDatabase database = CatalogLocation.open(node)) {
+                ClusterState state =
+                        copy.map(c -> c.tail().materialize()).orElse(ClusterState.empty());
+                new CatalogRebuild(reader, node.node(), state, findings)
+                        .into(
+                                database,
+                                CatalogRebuild.rowsOf(node, state),
+                                found -> found.kind() != CatalogRowBuilder.Kind.RUNNING);
+            }
+        }
+        findings.next("holdfast server --config " + node.file());
+    }
+
+    void move(Optional<NodeConfig.MariaDb> to) throws IOException, ConfigException {
+        if (to.map(NodeConfig.MariaDb::url)
+                .equals(catalog.mariaDb().map(NodeConfig.MariaDb::url))) {
+            throw new ApiException(
+                    ApiException.Kind.USAGE,
+                    "By "
+                            + node.file()
+                            + ", catalog "
+                            + catalog.name()
+                            + " is in that database already.",
+                    "Let the file name the database that has the rows: the move changes it.");
+        }
+        Path next = Path.of(node.file() + ".moved");
+        DurableFile.write(
+                next,
+                NodeYamlEditor.withCatalog(
+                                TextFiles.decode(Files.readAllBytes(node.file())),
+                                new NodeConfig.Catalog(catalog.name(), to))
+                        .getBytes(StandardCharsets.UTF_8));
+        try {
+            CatalogDatabaseConfig target = CatalogLocation.database(NodeConfig.load(next));
+            if (to.isEmpty()) {
+                setAside();
+            }
+            Map<String, Long> rows =
+                    CatalogMigration.move(
+                            CatalogLocation.database(node),
+                            target,
+                            findings::progress,
+                            () -> {
+                                Files.move(next, node.file(), StandardCopyOption.ATOMIC_MOVE);
+                                DurableFile.syncParent(node.file());
+                            });
+            findings.say(
+                    "Catalog %s is in %s now: %d backups, %d rows in all, each read back and compared. The old database is used no more."
+                            .formatted(
+                                    catalog.name(),
+                                    target.jdbcUrl(),
+                                    rows.get("piece"),
+                                    rows.values().stream().mapToLong(n -> n).sum()),
+                    Map.of("database", target.jdbcUrl(), "rows", rows));
+        } finally {
+            Files.deleteIfExists(next);
+        }
+        findings.next("holdfast server --config " + node.file());
+    }
+
+    /** Within its folder, which may be a disk of its own. The log goes first: a new database must not find it. */
+    private void setAside() throws IOException {
+        Path aside = CatalogLocation.folder(node).resolve("before-" + clock.millis());
+        for (String name : List.of("catalog.db-wal", "catalog.db-shm", "catalog.db")) {
+            if (Files.exists(aside.resolveSibling(name))) {
+                Files.move(
+                        aside.resolveSibling(name), Files.createDirectories(aside).resolve(name));
+            }
+        }
+        if (Files.exists(aside)) {
+            findings.say(
+                    "The SQLite database that was there is set aside in " + aside + ".",
+                    Map.of("setAside", aside.toString()));
+        }
+    }
+
+    @Override
+    public void close() throws IOException {
+        port.close();
+    }
+}

@@ -1,0 +1,258 @@
+package io.holdfast.node.recovery;
+
+import io.holdfast.catalog.CatalogDatabase;
+import io.holdfast.catalog.CatalogDatabaseConfig;
+import io.holdfast.catalog.CatalogRow;
+import io.holdfast.catalog.CatalogStatus;
+import io.holdfast.chunk.Reference;
+import io.holdfast.chunk.WrongKey;
+import io.holdfast.chunk.folder.StoreReader;
+import io.holdfast.node.api.ApiException;
+import io.holdfast.node.api.Sizes;
+import io.holdfast.node.cli.RecoveryReport;
+import io.holdfast.node.config.MbrBoot;
+import io.holdfast.node.init.ClusterFolderLayout;
+import io.holdfast.node.init.DomainSecret;
+import io.holdfast.node.init.UnlockedMbr;
+import io.holdfast.node.rehearsal.StandaloneSandbox;
+import io.holdfast.node.state.PeerClients;
+import io.holdfast.node.state.StateQueries;
+import io.holdfast.node.stores.CatalogRowBuilder;
+import io.holdfast.node.stores.StateBackupFile;
+import io.holdfast.replication.site.NodeDescription;
+import io.holdfast.replication.state.ClusterState;
+import io.holdfast.replication.state.LogTail;
+import io.holdfast.standard.Endpoint;
+import io.holdfast.standard.Epoch;
+import io.holdfast.standard.FormatException;
+import io.holdfast.standard.Mbr;
+import io.holdfast.standard.NodeAddress;
+import io.holdfast.standard.Site;
+import io.holdfast.transport.tls.PeerIdentity;
+import io.holdfast.transport.wire.RemoteException;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.security.SecureRandom;
+import java.time.InstantSource;
+import java.util.ArrayDeque;
+import java.util.Comparator;
+import java.util.Deque;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.TreeMap;
+import java.util.UUID;
+
+/**
+ * Runs the real recovery code in a temporary folder: keys, cluster state, catalog, takeover and first write.
+ * A store is only read. No key is written to a disk, and the sandbox speaks as a rehearsal, which production refuses. Used once.
+ */
+final class RecoveryDryRun {
+    private static final int PROGRESS_BYTES = 8 << 20;
+
+    private final UnlockedMbr keys;
+    private final RecoveryReport findings;
+    private final InstantSource clock;
+    private final SecureRandom random;
+    private long opened;
+    private long bytes;
+
+    private record Sample(CatalogRow row, Reference root) {}
+
+    RecoveryDryRun(
+            UnlockedMbr keys, RecoveryReport findings, InstantSource clock, SecureRandom random) {
+        this.keys = keys;
+        this.findings = findings;
+        this.clock = clock;
+        this.random = random;
+    }
+
+    void run(Optional<Path> store, int samples) throws IOException, InterruptedException {
+        findings.say(
+                "The passphrase opens the keys in the MBR of cluster " + keys.mbr().name() + ".",
+                Map.of("cluster", keys.mbr().name()));
+        Path sandbox = Files.createTempDirectory("holdfast-verify-mbr-");
+        try {
+            LogTail tail =
+                    store.isPresent() ? fromStore(store.get(), samples, sandbox) : fromNodes();
+            Mbr now = tail.materialize().mbr().orElseThrow();
+            if (keys.mbr().isOlderThan(now) && !keys.mbr().sites().equals(now.sites())) {
+                findings.problem(
+                        "The cluster's nodes are "
+                                + MbrBoot.shown(now.others(""))
+                                + " now, and this MBR lists others. Keep a new copy of a node's mbr.json.");
+            }
+            findings.progress("Taking over in the sandbox");
+            String node = now.nodes(now.activeSite()).getFirst().id();
+            Epoch epoch =
+                    StandaloneSandbox.takeOver(
+                            sandbox,
+                            tail,
+                            RecoveryPlan.leap(now.epoch(), now.activeSite(), random),
+                            keys.identity(PeerIdentity.REHEARSAL, node, clock.instant()),
+                            clock,
+                            random);
+            findings.say(
+                    "With a new certificate, a sandbox took over from that record and committed a write.",
+                    Map.of("sandboxEpoch", epoch.toString()));
+        } finally {
+            ClusterFolderLayout.delete(sandbox);
+        }
+        findings.say(
+                findings.isClean() ? "PASSED" : "FAILED", Map.of("passed", findings.isClean()));
+    }
+
+    private LogTail fromNodes() throws IOException {
+        List<NodeAddress> nodes = keys.mbr().others("");
+        findings.progress("Asking the nodes");
+        try (SurvivingNodes others = new SurvivingNodes(keys, nodes.getFirst().id(), clock)) {
+            List<NodeDescription> answers = others.ask(nodes);
+            NodeDescription newest =
+                    answers.stream()
+                            .filter(d -> d.epoch().isPresent())
+                            .max(
+                                    Comparator.<NodeDescription, Epoch>comparing(
+                                                    d -> d.epoch().orElseThrow())
+                                            .thenComparing(NodeDescription::leader))
+                            .orElseThrow(() ->
+                                    new ApiException(
+                                            ApiException.Kind.UNAVAILABLE,
+                                            "None of "
+                                                    + MbrBoot.shown(nodes)
+                                                    + " answers with the record.",
+                                            "Name a store with --store."));
+            LogTail tail = others.record(newest);
+            StateQueries lookup = StateQueries.in(tail.materialize());
+            if (!lookup.mbr().has(Site.DR)) {
+                throw new ApiException(
+                        ApiException.Kind.USAGE,
+                        "Cluster "
+                                + lookup.mbr().name()
+                                + " has one site: when that is lost, a store is all that it comes back from.",
+                        "Name it with --store.");
+            }
+            findings.say(
+                    NodeRecovery.summary("The record of node " + newest.node(), lookup.state()),
+                    NodeRecovery.counts(lookup.state()));
+            var _ = NodeRecovery.domains(keys, lookup.state(), findings);
+            Map<String, Long> listed = new TreeMap<>();
+            for (Site site : List.of(Site.LOCAL, Site.DR)) {
+                for (Endpoint at : PeerClients.at(lookup, lookup.catalogAddresses(), site)) {
+                    catalog(others, answers, at)
+                            .ifPresent(status -> listed.put(at.toString(), status.pieces()));
+                }
+            }
+            listed.forEach((at, pieces) ->
+                    findings.say(
+                            "Catalog " + at + " opens, and lists " + pieces + " backups.",
+                            Map.of()));
+            findings.say("No backup was read: that needs --store.", Map.of("catalogs", listed));
+            return tail;
+        }
+    }
+
+    private Optional<CatalogStatus> catalog(
+            SurvivingNodes others, List<NodeDescription> answers, Endpoint at) {
+        String why = "its node does not answer";
+        for (NodeDescription answer : answers) {
+            try {
+                if (others.address(answer).host().equals(at.host())) {
+                    return Optional.of(others.catalog(answer, at));
+                }
+            } catch (RemoteException e) {
+                why = String.valueOf(e.getMessage());
+            }
+        }
+        findings.problem("Catalog " + at + " does not open: " + why);
+        return Optional.empty();
+    }
+
+    private LogTail fromStore(Path folder, int samples, Path sandbox) throws IOException {
+        StateBackupFile copy = NodeRecovery.copyIn(folder, keys, findings);
+        ClusterState state = copy.tail().materialize();
+        findings.say(
+                NodeRecovery.summary("The record of " + copy.written(), state),
+                NodeRecovery.counts(state));
+        Map<UUID, DomainSecret> domains = NodeRecovery.domains(keys, state, findings);
+        StateRollForward amendment =
+                new StateRollForward(
+                        copy.tail(), clock.instant(), UUID::randomUUID, findings::problem);
+        Deque<Sample> newest = new ArrayDeque<>();
+        findings.progress("Reading the indexes of " + folder);
+        try (StoreReader store = new StoreReader(folder);
+                CatalogDatabase catalog =
+                        CatalogDatabase.open(CatalogDatabaseConfig.embedded(sandbox))) {
+            new CatalogRebuild(store, copy.node(), state, findings)
+                    .into(
+                            catalog,
+                            _ -> true,
+                            found -> {
+                                Optional.ofNullable(domains.get(found.header().domain()))
+                                        .flatMap(domain -> open(found, domain))
+                                        .ifPresent(newest::add);
+                                if (newest.size() > samples) {
+                                    newest.removeFirst();
+                                }
+                                return amendment.takes(found);
+                            });
+            int read = 0;
+            for (Sample sample : newest) {
+                read += read(store, sample) ? 1 : 0;
+            }
+            findings.say(
+                    "The passphrase opens "
+                            + opened
+                            + " of them; "
+                            + read
+                            + " were read to the last byte ("
+                            + Sizes.of(bytes)
+                            + ").",
+                    Map.of(
+                            "recordOf",
+                            copy.written().toString(),
+                            "opened",
+                            opened,
+                            "read",
+                            read,
+                            "bytesRead",
+                            bytes));
+        }
+        return amendment.tail();
+    }
+
+    private Optional<Sample> open(CatalogRowBuilder.Found found, DomainSecret domain) {
+        try {
+            Reference root = found.header().recover(domain.recoveryKey().privateKey());
+            opened++;
+            return Optional.of(new Sample(found.row(), root));
+        } catch (WrongKey | FormatException e) {
+            findings.problem(
+                    CatalogRebuild.named(found.row()) + " does not open: " + e.getMessage());
+            return Optional.empty();
+        }
+    }
+
+    /** Opens every chunk of a backup. */
+    private boolean read(StoreReader store, Sample sample) {
+        try {
+            store.openAll(
+                    sample.root(),
+                    more -> {
+                        if (bytes / PROGRESS_BYTES != (bytes + more) / PROGRESS_BYTES) {
+                            findings.progress(
+                                    "Reading backup "
+                                            + sample.row().piece()
+                                            + ": "
+                                            + Sizes.of(bytes));
+                        }
+                        bytes += more;
+                    });
+            return true;
+        } catch (IOException | FormatException e) {
+            findings.problem(
+                    CatalogRebuild.named(sample.row()) + " cannot be read: " + e.getMessage());
+            return false;
+        }
+    }
+}

@@ -1,0 +1,173 @@
+package io.holdfast.node.recovery;
+
+import io.holdfast.chunk.PieceHeader;
+import io.holdfast.node.jobs.JobPlanner;
+import io.holdfast.node.state.StateQueries;
+import io.holdfast.node.stores.CatalogRowBuilder;
+import io.holdfast.replication.state.ApplyResult;
+import io.holdfast.replication.state.ClusterState;
+import io.holdfast.replication.state.CommandEntry;
+import io.holdfast.replication.state.CommandReply;
+import io.holdfast.replication.state.JobRecord;
+import io.holdfast.replication.state.JobState;
+import io.holdfast.replication.state.JobTotals;
+import io.holdfast.replication.state.LogTail;
+import io.holdfast.replication.state.StateCommand;
+import io.holdfast.replication.state.VersionedResource;
+import io.holdfast.standard.BackupRules;
+import io.holdfast.standard.CatalogRecord;
+import io.holdfast.standard.ClientResource;
+import io.holdfast.standard.DomainKeyResource;
+import io.holdfast.standard.Endpoint;
+import io.holdfast.standard.Job;
+import io.holdfast.standard.Resource;
+import java.time.Instant;
+import java.time.temporal.ChronoUnit;
+import java.util.List;
+import java.util.Optional;
+import java.util.UUID;
+import java.util.function.Consumer;
+import java.util.function.Supplier;
+
+/**
+ * Rolls a copy of the cluster state forward by what its store shows to have happened since. Without that, the collector would take the
+ * piece of a job that the copy has as running for nobody's. Reads and writes nothing; for one thread.
+ */
+final class StateRollForward {
+    private final LogTail copy;
+    private final long nowMicros;
+    private final Supplier<UUID> ids;
+    private final Consumer<String> problems;
+    private ClusterState state;
+    private long index;
+
+    StateRollForward(LogTail copy, Instant now, Supplier<UUID> ids, Consumer<String> problems) {
+        this.copy = copy;
+        this.nowMicros = ChronoUnit.MICROS.between(Instant.EPOCH, now);
+        this.ids = ids;
+        this.problems = problems;
+        this.state = copy.materialize();
+        this.index = copy.lastIndex();
+        if (state.draining().isPresent()) {
+            apply(new StateCommand.SwitchAbort("its site was lost"));
+        }
+    }
+
+    /** Takes a backup of the store in, unless the record has it. Each gets a row. */
+    boolean takes(CatalogRowBuilder.Found found) {
+        if (found.kind() == CatalogRowBuilder.Kind.RECORDED) {
+            return true;
+        }
+        CatalogRecord row = found.row().record();
+        if (state.resource(row.client()).isEmpty()) {
+            addClient(found.header());
+        }
+        StateQueries.in(state)
+                .client(row.client())
+                .ifPresent(client ->
+                        apply(
+                                new StateCommand.PieceRecovered(
+                                        job(found, client.view()), copy.lineage())));
+        return true;
+    }
+
+    private JobRecord job(CatalogRowBuilder.Found found, ClientResource client) {
+        CatalogRecord row = found.row().record();
+        UUID id = found.header().job();
+        Job job =
+                state.job(id)
+                        .map(JobRecord::job)
+                        .orElseGet(() -> JobPlanner.backupOf(row, client, id));
+        return new JobRecord(
+                job,
+                "backup",
+                row.client(),
+                row.type().substring(row.type().indexOf('/') + 1),
+                state.epoch(),
+                row.backupTimeMicros(),
+                JobState.COMPLETE_WITH_WARNINGS,
+                nowMicros,
+                Optional.of(row),
+                Optional.of(found.row().header()),
+                new JobTotals(CatalogRowBuilder.files(row), 0, row.sizeBytes(), 0, 0, 0, 1),
+                "Found in the store by a recovery; what its agent had reported is not known.",
+                Optional.empty(),
+                0,
+                true,
+                0,
+                Optional.empty(),
+                Optional.empty());
+    }
+
+    /** A restore needs a client for its dedup domain. Its policy is not known, so a hold keeps its backups. */
+    private void addClient(PieceHeader header) {
+        CatalogRecord row = header.record();
+        Optional<String> key =
+                state.resources(Resource.Type.DOMAIN_KEY).stream()
+                        .map(r -> DomainKeyResource.of(r.resource()))
+                        .filter(k -> k.domain().equals(header.domain()))
+                        .map(DomainKeyResource::name)
+                        .findFirst();
+        List<VersionedResource> groups = state.resources(Resource.Type.GROUP);
+        if (key.isEmpty() || groups.isEmpty()) {
+            problems.accept(
+                    "Backup "
+                            + row.piece()
+                            + " cannot be restored: the record's copy has neither its client "
+                            + row.clientName()
+                            + " nor a key and a group for it.");
+            return;
+        }
+        String name = "found-" + row.client();
+        apply(
+                new StateCommand.PutResource(
+                        new ClientResource(
+                                        name,
+                                        Endpoint.of(name + ".invalid", 1),
+                                        Optional.empty(),
+                                        List.of("/"),
+                                        false,
+                                        row.owner(),
+                                        key.get(),
+                                        groups.getFirst().resource().name(),
+                                        Optional.empty(),
+                                        true,
+                                        BackupRules.NONE)
+                                .toResource(row.client()),
+                        StateCommand.NEW));
+        apply(
+                new StateCommand.HoldAdd(
+                        ids.get(),
+                        Optional.empty(),
+                        Optional.of(row.client()),
+                        "recovery",
+                        "the policy of client " + row.clientName() + " is not known"));
+        problems.accept(
+                "Client "
+                        + row.clientName()
+                        + " is not in the record's copy: add it again. Its backups are held under the name "
+                        + name
+                        + ", and can be restored with the passphrase.");
+    }
+
+    /** Any other change; one that is refused is a problem. */
+    void apply(StateCommand command) {
+        ApplyResult applied =
+                state.apply(
+                        new CommandEntry(ids.get(), state.epoch(), nowMicros, command), ++index);
+        state = applied.state();
+        if (applied.reply() instanceof CommandReply.Refused refused) {
+            problems.accept(refused.message());
+        }
+    }
+
+    /** The record with all of that. It ends where the copy did, so that a node that returns reports all that came later. */
+    LogTail tail() {
+        return LogTail.of(
+                copy.lineage(),
+                copy.lastTerm(),
+                copy.lastIndex(),
+                state.recoveredAt(nowMicros),
+                List.of());
+    }
+}

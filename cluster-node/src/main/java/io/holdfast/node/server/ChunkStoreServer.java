@@ -1,0 +1,247 @@
+package io.holdfast.node.server;
+
+import io.holdfast.catalog.PiecePresenceCheck;
+import io.holdfast.chunk.ChunkStore;
+import io.holdfast.chunk.bucket.BucketSyncStatus;
+import io.holdfast.chunk.folder.BucketUploader;
+import io.holdfast.chunk.folder.FolderChunkStore;
+import io.holdfast.chunk.gc.GcState;
+import io.holdfast.chunk.gc.StoreVerifier;
+import io.holdfast.common.BindAddress;
+import io.holdfast.common.SecurityAlarms;
+import io.holdfast.common.config.ConfigException;
+import io.holdfast.node.config.NodeConfig;
+import io.holdfast.node.config.NodeStoreBinding;
+import io.holdfast.node.rehearsal.RehearsalRunner;
+import io.holdfast.node.retention.RetentionService;
+import io.holdfast.node.site.SiteController;
+import io.holdfast.node.state.ClusterLog;
+import io.holdfast.node.state.PeerClients;
+import io.holdfast.node.state.PoolQueries;
+import io.holdfast.node.state.StateQueries;
+import io.holdfast.node.stores.PoolMember;
+import io.holdfast.node.stores.StateBackupWriter;
+import io.holdfast.node.stores.StorageFailovers;
+import io.holdfast.node.stores.StoreGcClients;
+import io.holdfast.node.view.HealthChecks.Fact;
+import io.holdfast.replication.pool.PoolService;
+import io.holdfast.replication.raft.RaftHost;
+import io.holdfast.replication.site.HostHealthReport;
+import io.holdfast.standard.Endpoint;
+import io.holdfast.standard.Epoch;
+import io.holdfast.standard.Site;
+import io.holdfast.storage.service.ClientBudgets;
+import io.holdfast.storage.service.GcService;
+import io.holdfast.storage.service.StorageLimits;
+import io.holdfast.storage.service.StorageService;
+import io.holdfast.transport.auth.RequestContextCheck;
+import io.holdfast.transport.epoch.EpochGuard;
+import io.holdfast.transport.tls.GrpcServerHost;
+import io.holdfast.transport.tls.TlsMaterial;
+import java.io.IOException;
+import java.net.InetSocketAddress;
+import java.time.InstantSource;
+import java.util.List;
+import java.util.Optional;
+import java.util.Set;
+import java.util.UUID;
+import java.util.function.Consumer;
+import java.util.function.Function;
+import java.util.function.Supplier;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/** Opens and serves the chunk store of a node that has one, and tells its catalog what is stored. */
+final class ChunkStoreServer {
+    private static final Logger LOG = LoggerFactory.getLogger(ChunkStoreServer.class);
+
+    private final NodeConfig config;
+    private final Consumer<AutoCloseable> started;
+
+    /** @param started is given each part that must be closed when the node ends */
+    ChunkStoreServer(NodeConfig config, Consumer<AutoCloseable> started) {
+        this.config = config;
+        this.started = started;
+    }
+
+    static Fact index(NodeConfig config, ChunkStore store) {
+        ChunkStore.Usage usage = store.usage();
+        return new Fact.Index(config.node(), usage.frames(), usage.freeFrames());
+    }
+
+    /** What the node tells others of its store's bucket. */
+    static HostHealthReport.BucketState bucket(BucketUploader mover) {
+        BucketSyncStatus report = mover.report();
+        return new HostHealthReport.BucketState(
+                mover.settings().location().toString(),
+                report.trouble().map(BucketSyncStatus.Trouble::why).orElse(""),
+                report.trouble()
+                        .map(BucketSyncStatus.Trouble::since)
+                        .or(report::waitingSince)
+                        .map(since -> since.toEpochMilli() * 1_000)
+                        .orElse(0L),
+                report.waitingBytes());
+    }
+
+    Optional<FolderChunkStore> openStore(NodeStoreBinding ownStore)
+            throws IOException, ConfigException {
+        if (!config.is(NodeConfig.STORAGE)) {
+            return Optional.empty();
+        }
+        FolderChunkStore store =
+                FolderChunkStore.open(
+                        ownStore.folder(),
+                        new FolderChunkStore.Options(
+                                FolderChunkStore.Options.DEFAULT.packBytes(),
+                                new GcState.Config(
+                                        config.collection().grace(), StoreGcClients.MAX_SKEW)));
+        own(store);
+        ownStore.remember(store.incarnation());
+        store.findings().forEach(f -> LOG.warn("Store {}: {}", config.data(), f));
+        store.tellOfIndex(what -> LOG.warn("Store {}: {}", config.data(), what));
+        store.bucket().ifPresent(bucket -> bucket.start(news -> LOG.warn("{}", news)));
+        return Optional.of(store);
+    }
+
+    /** What this node knows of its site, for the collector of its store (G4). */
+    static GcService.Local here(
+            Epoch epoch, ClusterLog log, SiteController controller, RehearsalRunner rehearsals) {
+        if (controller == null || rehearsals == null) {
+            return new GcService.Local(false, "BOOT", Set.of());
+        }
+        String role = controller.role();
+        boolean settled =
+                (role.equals("ACTIVE") || role.equals("STANDBY"))
+                        && log.state().epoch().equals(epoch);
+        return new GcService.Local(
+                settled,
+                settled || !(role.equals("ACTIVE") || role.equals("STANDBY"))
+                        ? role
+                        : role + " in epoch " + log.state().epoch(),
+                rehearsals.isUnderWay() ? Set.of("a rehearsal") : Set.of());
+    }
+
+    /** @return its clients' budgets */
+    ClientBudgets serveStorage(
+            FolderChunkStore store,
+            StoreVerifier verifier,
+            PoolMember member,
+            TlsMaterial tls,
+            EpochGuard guard,
+            UUID cluster,
+            SecurityAlarms alarms,
+            Function<Epoch, GcService.Local> here)
+            throws IOException {
+        Set<String> devices = Set.copyOf(config.devices());
+        StorageService service =
+                own(
+                        new StorageService(
+                                store,
+                                guard,
+                                tls,
+                                () -> devices,
+                                StorageLimits.DEFAULT.sessionIdle(
+                                        config.collection().sessionIdle()),
+                                alarms));
+        service.remembersIn(config.data().resolve("sent"));
+        member.serves(service);
+        GcService collector =
+                own(
+                        new GcService(
+                                store,
+                                verifier,
+                                service,
+                                guard,
+                                cluster,
+                                here.andThen(member::pinned),
+                                InstantSource.system(),
+                                alarms));
+        own(
+                GrpcServerHost.builder(tls)
+                        .alarms(alarms)
+                        .listen(address(config.listen().storage().orElseThrow()))
+                        .service(service, StorageService.ROLES)
+                        .service(collector, GcService.ROLES)
+                        .service(
+                                new PoolService(
+                                        store,
+                                        member.leveller(),
+                                        member.grid()::census,
+                                        new RequestContextCheck(cluster, guard, alarms)),
+                                PoolService.ROLES)
+                        .start());
+        return service.budgets();
+    }
+
+    /**
+     * Rows are applied only once the piece is durable at this site, wherever its storage runs. A piece
+     * that was lost with its storage never will be, nor may one that has expired; their rows must not
+     * hold up those behind them.
+     */
+    static PiecePresenceCheck gate(
+            Optional<ChunkStore> store,
+            PeerClients peers,
+            ClusterLog log,
+            Site site,
+            Supplier<SiteController> controller) {
+        PiecePresenceCheck durable = durableAt(store, peers, log, site);
+        return header ->
+                durable.isDurable(header)
+                        || StorageFailovers.isLost(log.state(), header)
+                        || RetentionService.isListedWithout(
+                                log.state(), header, site, role(controller.get()));
+    }
+
+    private static String role(SiteController controller) {
+        return controller == null ? "BOOT" : controller.role();
+    }
+
+    private static PiecePresenceCheck durableAt(
+            Optional<ChunkStore> store, PeerClients peers, ClusterLog log, Site site) {
+        return header -> {
+            // A store that has left its pool is given no more pieces.
+            if (store.isPresent()
+                    && (store.get().holds(header) || PoolQueries.of(log.state()).isEmpty())) {
+                return store.get().holds(header);
+            }
+            StateQueries lookup = StateQueries.in(log.state());
+            for (var device : lookup.devices()) {
+                Optional<Endpoint> endpoint = lookup.at(device.storage(), site);
+                if (endpoint.isPresent()) {
+                    if (peers.storage(endpoint.get()).keeps(new UUID(0, 0), header)) {
+                        return true;
+                    }
+                }
+            }
+            return false;
+        };
+    }
+
+    /** Keeps a copy of the record in the store, where the node has one. @return what is wrong with that */
+    Supplier<List<Fact>> copyRecord(
+            RaftHost raft, ClusterLog log, EpochGuard guard, RaftEventFanout events)
+            throws IOException {
+        if (!config.is(NodeConfig.STORAGE)) {
+            return List::of;
+        }
+        StateBackupWriter copier =
+                own(
+                        new StateBackupWriter(
+                                config,
+                                () -> raft.readTail(log.lineage()),
+                                guard::max,
+                                InstantSource.system()));
+        events.to(copier);
+        copier.start();
+        return copier::facts;
+    }
+
+    private InetSocketAddress address(int port) {
+        return new InetSocketAddress(BindAddress.host(config.listen().host()), port);
+    }
+
+    private <T extends AutoCloseable> T own(T part) {
+        started.accept(part);
+        return part;
+    }
+}

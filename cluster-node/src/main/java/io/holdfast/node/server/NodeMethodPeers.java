@@ -1,0 +1,67 @@
+package io.holdfast.node.server;
+
+import io.holdfast.node.api.MethodApi;
+import io.holdfast.node.api.NodeApi;
+import io.holdfast.node.config.NodeConfig;
+import io.holdfast.node.jobs.JobRunner;
+import io.holdfast.node.methods.MethodService;
+import io.holdfast.node.site.PeerMonitor;
+import io.holdfast.node.site.SiteController;
+import io.holdfast.node.state.ClusterLog;
+import io.holdfast.node.state.MbrFile;
+import io.holdfast.node.state.PeerClients;
+import io.holdfast.standard.Endpoint;
+import io.holdfast.standard.NodeAddress;
+import io.holdfast.standard.Site;
+import java.time.InstantSource;
+import java.util.List;
+import java.util.Optional;
+import java.util.function.Function;
+import java.util.stream.Stream;
+
+/** The rest of the cluster, as a running node's method repository needs it. */
+record NodeMethodPeers(
+        NodeConfig config,
+        MbrFile mbr,
+        PeerMonitor watch,
+        SiteController controller,
+        Function<Endpoint, NodeApi> nodes)
+        implements MethodService.Peers {
+
+    /** The node's service, running, and asked before each job. */
+    MethodService start(ClusterLog log, PeerClients peers, JobRunner jobs) {
+        MethodService service =
+                new MethodService(
+                        config, mbr.current(), log::state, peers, this, InstantSource.system());
+        jobs.preparesWith(service);
+        service.start(controller.tempo());
+        return service;
+    }
+
+    /** The nodes of a site that answer. */
+    private Stream<NodeAddress> at(Site site) {
+        return watch.all().stream()
+                .filter(PeerMonitor.PeerStatus::reachable)
+                .map(PeerMonitor.PeerStatus::node)
+                .filter(mbr.current().nodes(site)::contains);
+    }
+
+    @Override
+    public List<MethodApi> others() {
+        return Stream.concat(at(config.site()), at(config.site().peer()))
+                .<MethodApi>map(node -> nodes.apply(Endpoint.of(node.host(), node.restPort())))
+                .toList();
+    }
+
+    /** The leader does, because {@code status} asks it; at a site without the leader, the first node. */
+    @Override
+    public boolean looksAfterAgents() {
+        if (controller.serves()) {
+            return true;
+        }
+        Optional<String> leader = controller.activeLeader();
+        return at(config.site())
+                .map(NodeAddress::id)
+                .noneMatch(id -> id.compareTo(config.node()) < 0 || leader.equals(Optional.of(id)));
+    }
+}

@@ -1,0 +1,163 @@
+package io.holdfast.node.server;
+
+import io.holdfast.common.FileAccessCheck;
+import io.holdfast.common.config.ConfigException;
+import io.holdfast.modeswitch.FailoverProfile;
+import io.holdfast.modeswitch.SiteConfig;
+import io.holdfast.node.config.NodeConfig;
+import io.holdfast.node.config.SiteRoleFile;
+import io.holdfast.node.init.AgentCertIssuer;
+import io.holdfast.node.service.CertificateManager;
+import io.holdfast.node.state.ClusterLog;
+import io.holdfast.replication.raft.RaftSettings;
+import io.holdfast.standard.FormatException;
+import io.holdfast.standard.Json;
+import io.holdfast.standard.JsonView;
+import io.holdfast.standard.Mbr;
+import io.holdfast.standard.NodeAddress;
+import io.holdfast.standard.Resource;
+import io.holdfast.standard.ResourceFormat;
+import io.holdfast.standard.Site;
+import io.holdfast.standard.TextFiles;
+import io.holdfast.transport.epoch.EpochGuard;
+import io.holdfast.transport.epoch.MissingEpochException;
+import io.holdfast.transport.tls.RevocationList;
+import io.holdfast.transport.tls.TlsMaterial;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.security.SecureRandom;
+import java.time.InstantSource;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Optional;
+import java.util.Set;
+import java.util.function.Supplier;
+import java.util.stream.Collectors;
+import org.jspecify.annotations.Nullable;
+
+/** Reads what a node starts from: its configuration, and the files which that names. */
+final class NodeStartupFiles {
+
+    private final NodeConfig config;
+
+    NodeStartupFiles(NodeConfig config) {
+        this.config = config;
+    }
+
+    /** The durable role. A data folder that is closed or not mounted is not lost, and must not be readmitted. */
+    SiteRoleFile role() throws IOException, ConfigException {
+        Path data = config.data();
+        Optional<String> denied = FileAccessCheck.denied(data);
+        if (denied.isPresent()) {
+            throw new ConfigException(
+                    denied.get()
+                            + "\nNothing is lost: correct the owner, and start the node again.");
+        }
+        Optional<SiteRoleFile> role = SiteRoleFile.read(config.roleFile());
+        if (role.isEmpty()) {
+            String @Nullable [] names = data.toFile().list();
+            throw new MissingEpochException(
+                    """
+                    Node %s has no durable role, and may not act: %s.
+                    If a disk belongs there, mount it, and start the node again. Only if what it held is lost for good, \
+                    admit the node again: holdfast readmit --config %s\
+                    """
+                            .formatted(
+                                    config.node(),
+                                    names == null
+                                            ? "there is no folder " + data
+                                            : names.length == 0
+                                                    ? "its data folder " + data + " is empty"
+                                                    : config.roleFile() + " is missing",
+                                    config.file()));
+        }
+        return role.get();
+    }
+
+    EpochGuard guard(SiteRoleFile role) throws IOException {
+        Path file = config.data().resolve("promise");
+        boolean used = Files.exists(config.data().resolve("raft"));
+        if (!Files.exists(file) && !used) {
+            return EpochGuard.create(file, role.epoch());
+        }
+        return EpochGuard.open(file);
+    }
+
+    RaftSettings settings() {
+        RaftSettings base = RaftSettings.LOOPBACK;
+        return new RaftSettings(
+                config.raft().electionMin(),
+                config.raft().electionMax(),
+                base.submitTimeout(),
+                base.snapshotEntries(),
+                base.preservedEntries(),
+                base.segmentBytes(),
+                base.freeSpaceMinBytes());
+    }
+
+    SiteConfig machineConfig(Mbr mbr) {
+        boolean witness = config.site() == Site.WITNESS;
+        if (mbr.siteOf(config.node()).filter(config.site()::equals).isEmpty()) {
+            throw new FormatException(
+                    "node",
+                    config.node(),
+                    0,
+                    "one that the MBR lists at site " + config.site().word());
+        }
+        return new SiteConfig(
+                config.site(),
+                config.node(),
+                ids(mbr, witness ? Site.LOCAL : config.site()),
+                ids(mbr, witness ? Site.DR : config.site().peer()),
+                config.replication().degrade().toMillis(),
+                Math.max(1, config.replication().stable().toMillis()),
+                SiteConfig.ATTEMPT_MILLIS,
+                mbr.nodes(Site.WITNESS).stream()
+                        .findFirst()
+                        .map(w -> FailoverProfile.p3(w.id()))
+                        .orElseGet(FailoverProfile::p2),
+                mbr.revision(),
+                mbr.leaving());
+    }
+
+    private static Set<String> ids(Mbr mbr, Site site) {
+        return mbr.nodes(site).stream().map(NodeAddress::id).collect(Collectors.toSet());
+    }
+
+    List<Resource> seed() throws IOException {
+        if (config.seed().isEmpty()) {
+            return List.of();
+        }
+        Json json = Json.parse(TextFiles.decode(Files.readAllBytes(config.seed().get())));
+        JsonView view = new JsonView(json, "resources");
+        List<JsonView> items = json instanceof Json.Arr ? view.list() : view.list("resources");
+        return items.stream().map(ResourceFormat::fromJson).toList();
+    }
+
+    CertificateManager certificates(
+            TlsMaterial tls,
+            Optional<TlsMaterial> storageTls,
+            RevocationList revocations,
+            ClusterLog log,
+            Supplier<String> role,
+            InstantSource clock)
+            throws IOException {
+        List<TlsMaterial> others = new ArrayList<>(storageTls.stream().toList());
+        if (config.rehearsalIdentity().isPresent()) {
+            others.add(TlsMaterial.load(config.rehearsalIdentity().get()));
+        }
+        Optional<AgentCertIssuer> issuer = Optional.empty();
+        if (config.issuer().isPresent()) {
+            issuer =
+                    Optional.of(
+                            AgentCertIssuer.load(
+                                    config.issuer().get(),
+                                    config.certificates().life(),
+                                    clock,
+                                    new SecureRandom()));
+        }
+        return new CertificateManager(
+                config, tls, others, issuer, revocations, log::state, log::submit, role, clock);
+    }
+}

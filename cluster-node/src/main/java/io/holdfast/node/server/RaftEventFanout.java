@@ -1,0 +1,46 @@
+package io.holdfast.node.server;
+
+import io.holdfast.replication.raft.RaftListener;
+import io.holdfast.replication.state.ClusterState;
+import io.holdfast.replication.state.StateChangeEvent;
+import java.util.LinkedHashSet;
+import java.util.List;
+import java.util.Set;
+import java.util.UUID;
+
+/** Passes Raft's events on to parts that are made after Raft has started. */
+final class RaftEventFanout implements RaftListener {
+    private final Set<RaftListener> targets =
+            java.util.Collections.synchronizedSet(new LinkedHashSet<>());
+
+    void to(RaftListener target) {
+        targets.add(target);
+    }
+
+    private List<RaftListener> all() {
+        synchronized (targets) {
+            return List.copyOf(targets);
+        }
+    }
+
+    @Override
+    public void applied(UUID lineage, long term, long index, ClusterState state) {
+        all().forEach(t -> t.applied(lineage, term, index, state));
+    }
+
+    @Override
+    public void changed(
+            UUID lineage, ClusterState state, long timeMicros, List<StateChangeEvent> events) {
+        all().forEach(t -> t.changed(lineage, state, timeMicros, events));
+    }
+
+    @Override
+    public void leaderReady(UUID lineage, long term) {
+        all().forEach(t -> t.leaderReady(lineage, term));
+    }
+
+    @Override
+    public void notLeader(UUID lineage) {
+        all().forEach(t -> t.notLeader(lineage));
+    }
+}

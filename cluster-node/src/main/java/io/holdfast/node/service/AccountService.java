@@ -1,0 +1,273 @@
+package io.holdfast.node.service;
+
+import io.holdfast.node.api.AccountView;
+import io.holdfast.node.api.ApiException;
+import io.holdfast.node.api.Caller;
+import io.holdfast.node.api.Dates;
+import io.holdfast.node.api.PeopleApi;
+import io.holdfast.node.api.Saved;
+import io.holdfast.node.init.ClusterFolderLayout;
+import io.holdfast.node.init.SsoConfig;
+import io.holdfast.node.init.UserAccount;
+import io.holdfast.node.signin.AccountStore;
+import io.holdfast.node.signin.UsedTokenMarks;
+import io.holdfast.node.state.ClusterStateStore;
+import io.holdfast.node.state.OwnerPortalData;
+import io.holdfast.replication.state.ClusterState;
+import io.holdfast.replication.state.StateCommand;
+import io.holdfast.replication.state.VersionedResource;
+import io.holdfast.standard.FormatException;
+import io.holdfast.standard.Mbr;
+import io.holdfast.standard.Resource;
+import io.holdfast.transport.join.JoinToken;
+import io.holdfast.transport.pki.EcKeys;
+import io.holdfast.transport.tls.PeerIdentity;
+import io.holdfast.transport.tls.TlsMaterial;
+import java.io.IOException;
+import java.nio.file.Path;
+import java.security.cert.CertificateException;
+import java.time.InstantSource;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+import java.util.UUID;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Stores the accounts in the cluster state. It can open none. No ack policy stands in its way: people are let in and shut out
+ * on the day when a site is lost, too. Thread-safe.
+ */
+public final class AccountService implements PeopleApi, AccountStore {
+    /** Each takes about 3 kB of every node's memory. */
+    private static final int MOST_ACCOUNTS = 12_000;
+
+    private static final Set<String> OWN_FIELDS =
+            Set.of(UserAccount.WAY, UserAccount.DETAIL, UserAccount.LOCK, UserAccount.WALLET);
+
+    private final LeaderRouter router;
+    private final ClusterStateStore log;
+    private final TlsMaterial tls;
+    private final String nodesKey;
+    private final InstantSource clock;
+
+    /** @param identity the node's folder of keys */
+    public AccountService(
+            LeaderRouter router,
+            ClusterStateStore log,
+            TlsMaterial tls,
+            Path identity,
+            InstantSource clock)
+            throws IOException {
+        this.router = router;
+        this.log = log;
+        this.tls = tls;
+        this.nodesKey =
+                EcKeys.print(
+                        ClusterFolderLayout.readPublicKey(identity.resolve("cluster-pub.pem")));
+        this.clock = clock;
+    }
+
+    @Override
+    public Optional<Mbr> mbr() {
+        return log.state().mbr();
+    }
+
+    @Override
+    public Optional<UserAccount> account(UUID id) {
+        return log.state()
+                .resource(id)
+                .map(VersionedResource::resource)
+                .filter(r -> r.type() == Resource.Type.ACCOUNT)
+                .map(UserAccount::of);
+    }
+
+    @Override
+    public Optional<UserAccount> account(String name) {
+        return log.state()
+                .resource(Resource.Type.ACCOUNT, name)
+                .map(r -> UserAccount.of(r.resource()));
+    }
+
+    @Override
+    public List<UserAccount> everybody() {
+        return log.state().resources(Resource.Type.ACCOUNT).stream()
+                .map(r -> UserAccount.of(r.resource()))
+                .toList();
+    }
+
+    @Override
+    public Dates dates(String name) {
+        ClusterState state = log.state();
+        return state.resource(Resource.Type.ACCOUNT, name)
+                .map(account ->
+                        OwnerPortalData.settings(state, account.resource()).settings().dates())
+                .orElse(Dates.ENGLISH);
+    }
+
+    @Override
+    public Optional<SsoConfig> signOn(boolean atPortal) {
+        return log.state()
+                .resource(Resource.Type.SIGN_ON, SsoConfig.name(atPortal))
+                .map(r -> SsoConfig.of(r.resource().info()));
+    }
+
+    @Override
+    public void spend(UUID account, UsedTokenMarks marks) {
+        var _ = useUp(new UsedUp(account, marks.print()));
+    }
+
+    @Override
+    public Accounts accounts(@Nullable String name) {
+        return router.read(
+                leader -> leader.accounts(name),
+                () ->
+                        new Accounts(
+                                (name == null ? everybody().stream() : account(name).stream())
+                                        .map(this::view)
+                                        .toList(),
+                                nodesKey));
+    }
+
+    @Override
+    public Saved<AccountView> putAccount(AccountChange change) {
+        return router.saveAnyway(leader -> leader.putAccount(change), () -> put(change));
+    }
+
+    private synchronized AccountView put(AccountChange change) {
+        Optional<UserAccount> before = account(change.id());
+        if (before.isEmpty()) {
+            requireRoom(change);
+        }
+        UserAccount old = before.orElse(new UserAccount(change.id(), change.name(), Map.of()));
+        UserAccount next = changed(old, UserAccount.CHAIN, change);
+        try {
+            if (!tls.signer(next.chain(), PeerIdentity.OPERATOR).id().equals(next.name())) {
+                throw new CertificateException("its certificate is somebody else's");
+            }
+        } catch (CertificateException | FormatException e) {
+            throw unfit(change.name(), e);
+        }
+        return view(write(next));
+    }
+
+    private void requireRoom(AccountChange change) {
+        ClusterState state = log.state();
+        if (state.resource(change.id()).isPresent()
+                || account(change.name()).isPresent()
+                || state.resource(Resource.Type.OPERATOR, change.name()).isPresent()) {
+            throw refused(
+                    change.name(),
+                    "an operator, a user or a token has that name already",
+                    "Choose another name");
+        }
+        if (state.resources(Resource.Type.ACCOUNT).size() >= MOST_ACCOUNTS) {
+            throw refused(
+                    change.name(),
+                    "there are " + MOST_ACCOUNTS + " users and tokens",
+                    "Remove some; see: holdfast token list");
+        }
+    }
+
+    private static UserAccount changed(UserAccount old, String from, AccountChange change) {
+        UserAccount next = old.with(change.fields());
+        if (!old.name().equals(change.name())
+                || !(next.equals(old)
+                        || JoinToken.digest(old.field(from)).equals(change.replaces()))) {
+            throw refused(change.name(), "it was changed meanwhile", "Look at it, and try again");
+        }
+        return next;
+    }
+
+    @Override
+    public Saved<AccountView> changeOwnAccount(AccountChange change) {
+        return router.saveAnyway(
+                leader -> leader.changeOwnAccount(change), () -> changeOwn(change));
+    }
+
+    private synchronized AccountView changeOwn(AccountChange change) {
+        UserAccount old = existing(change.id());
+        if (Caller.current().filter(c -> !c.isNode() && c.id().equals(old.name())).isEmpty()
+                || !change.fields().keySet().equals(OWN_FIELDS)
+                || !(old.way().hasPassword() || old.way() == AccountView.Way.LINK)
+                || Stream.of(AccountView.Way.values())
+                        .noneMatch(w ->
+                                w.hasPassword()
+                                        && w.name().equals(change.fields().get(UserAccount.WAY)))) {
+            throw refused(
+                    change.name(),
+                    "people change their own password and second factor, and nothing else",
+                    "Ask an administrator: holdfast user set NAME --reset");
+        }
+        return view(write(changed(old, UserAccount.WALLET, change)));
+    }
+
+    @Override
+    public Saved<AccountView> deleteAccount(UUID id) {
+        return router.saveAnyway(leader -> leader.deleteAccount(id), () -> delete(id));
+    }
+
+    private synchronized AccountView delete(UUID id) {
+        AccountView gone = view(existing(id));
+        log.submit(new StateCommand.DeleteResource(id, StateCommand.ANY_VERSION));
+        return gone;
+    }
+
+    @Override
+    public Saved<UUID> useUp(UsedUp used) {
+        return router.saveAnyway(leader -> leader.useUp(used), () -> mark(used));
+    }
+
+    private synchronized UUID mark(UsedUp used) {
+        UserAccount account = existing(used.account());
+        UsedTokenMarks known =
+                UsedTokenMarks.parse(account.field(UserAccount.SPENT)).at(clock.instant());
+        UsedTokenMarks all = known.and(UsedTokenMarks.parse(used.marks()).at(clock.instant()));
+        if (all.ends().size() > UsedTokenMarks.MOST) {
+            throw refused(
+                    account.name(),
+                    "more than " + UsedTokenMarks.MOST + " of its sessions and codes are used up",
+                    "Give it a new key: holdfast user set " + account.name() + " --reset");
+        }
+        if (!all.equals(known)) {
+            var _ = write(account.with(Map.of(UserAccount.SPENT, all.print())));
+        }
+        return account.id();
+    }
+
+    private UserAccount write(UserAccount account) {
+        try {
+            log.submit(
+                    new StateCommand.PutResource(account.toResource(), StateCommand.ANY_VERSION));
+            return account;
+        } catch (FormatException e) {
+            throw unfit(account.name(), e);
+        }
+    }
+
+    private UserAccount existing(UUID id) {
+        return account(id)
+                .orElseThrow(() ->
+                        new ApiException(
+                                ApiException.Kind.NOT_FOUND,
+                                "There is no account " + id,
+                                "See: holdfast user list"));
+    }
+
+    private AccountView view(UserAccount account) {
+        return account.view(tls.revocations(), clock.instant());
+    }
+
+    private static ApiException refused(String name, String why, String next) {
+        return new ApiException(
+                ApiException.Kind.REFUSED, "Refused account " + name + ": " + why, next);
+    }
+
+    private static ApiException unfit(String name, Exception why) {
+        return new ApiException(
+                ApiException.Kind.USAGE,
+                "Refused account " + name + ": " + why.getMessage(),
+                "See: holdfast user add --help");
+    }
+}

@@ -1,0 +1,63 @@
+package io.holdfast.node.service;
+
+import io.holdfast.replication.state.ClusterState;
+import io.holdfast.standard.Resource;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
+
+/** Checks that no two clients' agents listen at the same address. A retired client's is free. */
+final class AgentAddressCheck {
+    static final String NEXT =
+            "Give each agent an address of its own, or retire the other client; see: holdfast"
+                    + " client list";
+
+    private final Map<String, List<Resource>> holders = new HashMap<>();
+
+    AgentAddressCheck(ClusterState state) {
+        state.resources(Resource.Type.CLIENT)
+                .forEach(r ->
+                        of(r.resource())
+                                .forEach(a ->
+                                        holders.computeIfAbsent(a, _ -> new ArrayList<>())
+                                                .add(r.resource())));
+    }
+
+    /**
+     * The other client that has an address which a client is given; empty when all are its own.
+     *
+     * @param old the client before it: what it had already, it keeps
+     */
+    Optional<String> taken(Optional<Resource> old, Resource client) {
+        Set<String> kept = old.map(AgentAddressCheck::of).orElse(Set.of());
+        return of(client).stream()
+                .filter(a -> !kept.contains(a))
+                .sorted()
+                .flatMap(a ->
+                        holders.getOrDefault(a, List.of()).stream()
+                                .filter(other -> !other.id().equals(client.id()))
+                                .map(other ->
+                                        "address "
+                                                + a
+                                                + " is that of client "
+                                                + other.name()
+                                                + " already"))
+                .findFirst();
+    }
+
+    private static Set<String> of(Resource client) {
+        if (client.type() != Resource.Type.CLIENT
+                || client.info().getOrDefault("retired", "").equals("true")) {
+            return Set.of();
+        }
+        return Stream.of("address", "drAddress")
+                .map(key -> client.info().getOrDefault(key, ""))
+                .filter(a -> !a.isEmpty())
+                .collect(Collectors.toSet());
+    }
+}

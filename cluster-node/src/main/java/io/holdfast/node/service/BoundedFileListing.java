@@ -1,0 +1,89 @@
+package io.holdfast.node.service;
+
+import com.google.common.math.LongMath;
+import com.google.common.primitives.Bytes;
+import io.holdfast.agent.files.ListJob;
+import io.holdfast.agent.files.PathBytes;
+import io.holdfast.agent.proto.v1.ListEntry;
+import io.holdfast.node.api.EntryView;
+import io.holdfast.node.jobs.AgentReportLimits;
+import java.nio.charset.StandardCharsets;
+import java.util.ArrayList;
+import java.util.Arrays;
+import java.util.Iterator;
+import java.util.List;
+import java.util.Objects;
+import java.util.Set;
+import java.util.concurrent.TimeUnit;
+
+/**
+ * An agent's listing of a piece, cut to fit one response, since the agent controls the number and length of entries. Pure.
+ */
+final class BoundedFileListing {
+    static final int MAX_ENTRIES = 50_000;
+
+    /** Of all paths as they are spelled, which may be four times their bytes. */
+    private static final long MAX_CHARS = 4 << 20;
+
+    /** No file system has longer names. A page has each name several times, and escaped. */
+    private static final int MAX_NAME_BYTES = 1024;
+
+    private static final Set<String> TYPES =
+            Set.of("file", "directory", "symlink", "hardlink", "fifo", "socket", "device");
+
+    private BoundedFileListing() {}
+
+    /** Reads no further than it needs to; when more is left, an entry of type {@code more} says so. */
+    static List<EntryView> of(Iterator<ListEntry> found, String folder, boolean recursive) {
+        // Whatever is longer than the folder that was asked for counts as a name.
+        int mostAbove =
+                recursive ? Integer.MAX_VALUE : folder.getBytes(StandardCharsets.UTF_8).length + 1;
+        List<EntryView> entries = new ArrayList<>();
+        long chars = 0;
+        while (found.hasNext()) {
+            ListEntry said = found.next();
+            if (said.getType().equals(ListJob.CLOSED)) {
+                entries.add(EntryView.closed(AgentReportLimits.count(said.getSize())));
+                break;
+            }
+            EntryView next = entry(said, mostAbove);
+            chars += next.path().length() + Objects.toString(next.linkTarget(), "").length();
+            if (entries.size() == MAX_ENTRIES || chars > MAX_CHARS) {
+                entries.add(EntryView.more(entries.size()));
+                break;
+            }
+            entries.add(next);
+        }
+        return entries;
+    }
+
+    private static String path(byte[] path, int mostAbove) {
+        int from = Math.min(mostAbove, Bytes.lastIndexOf(path, (byte) '/') + 1);
+        int name = path.length - from;
+        return name <= MAX_NAME_BYTES
+                ? PathBytes.text(path)
+                : PathBytes.text(Arrays.copyOf(path, from + MAX_NAME_BYTES))
+                        + "... ("
+                        + name
+                        + " bytes)";
+    }
+
+    private static EntryView entry(ListEntry e, int mostAbove) {
+        return new EntryView(
+                path(e.getPath().toByteArray(), mostAbove),
+                TYPES.contains(e.getType()) ? e.getType() : "unknown",
+                e.getMode(),
+                e.getUid(),
+                e.getGid(),
+                e.getMtimeMicros(),
+                e.getSize(),
+                e.getLinkTarget().isEmpty()
+                        ? null
+                        : PathBytes.text(e.getLinkTarget().toByteArray()),
+                LongMath.saturatedAdd(
+                        TimeUnit.MICROSECONDS.toNanos(e.getMtimeMicros()),
+                        Math.clamp(e.getMtimeExtraNanos(), 0, 999)),
+                e.getBlockDevice() ? true : null,
+                e.getContentId() == 0 ? null : Long.toHexString(e.getContentId()));
+    }
+}

@@ -1,0 +1,681 @@
+package io.holdfast.node.service;
+
+import com.google.protobuf.ByteString;
+import io.grpc.ManagedChannel;
+import io.grpc.StatusRuntimeException;
+import io.holdfast.agent.proto.v1.CertificatesGrpc;
+import io.holdfast.agent.proto.v1.DomainMove;
+import io.holdfast.agent.proto.v1.TellReply;
+import io.holdfast.agent.proto.v1.TellRequest;
+import io.holdfast.agent.service.CertificateService;
+import io.holdfast.node.api.ApiException;
+import io.holdfast.node.api.CertificateApi;
+import io.holdfast.node.api.CertificateView;
+import io.holdfast.node.api.Moment;
+import io.holdfast.node.api.ResourceView;
+import io.holdfast.node.config.NodeConfig;
+import io.holdfast.node.init.AgentCertIssuer;
+import io.holdfast.node.init.AgentPublicKey;
+import io.holdfast.node.init.ClusterInit;
+import io.holdfast.node.init.DomainMoveFields;
+import io.holdfast.node.jobs.AgentReportLimits;
+import io.holdfast.node.jobs.DomainMoveDelivery;
+import io.holdfast.node.state.IdleBackoff;
+import io.holdfast.node.state.StateQueries;
+import io.holdfast.replication.site.HostHealthReport;
+import io.holdfast.replication.state.ClusterState;
+import io.holdfast.replication.state.StateCommand;
+import io.holdfast.replication.state.VersionedResource;
+import io.holdfast.standard.ClientResource;
+import io.holdfast.standard.Endpoint;
+import io.holdfast.standard.FormatException;
+import io.holdfast.standard.NodeAddress;
+import io.holdfast.standard.OperatorResource;
+import io.holdfast.standard.Resource;
+import io.holdfast.standard.RevocationResource;
+import io.holdfast.standard.Site;
+import io.holdfast.transport.pki.CertificateChains;
+import io.holdfast.transport.pki.Pem;
+import io.holdfast.transport.tls.GrpcTls;
+import io.holdfast.transport.tls.IssuerIdentity;
+import io.holdfast.transport.tls.PeerIdentity;
+import io.holdfast.transport.tls.Revocation;
+import io.holdfast.transport.tls.RevocationList;
+import io.holdfast.transport.tls.TlsMaterial;
+import java.io.IOException;
+import java.security.cert.CertificateException;
+import java.security.cert.X509Certificate;
+import java.time.Duration;
+import java.time.Instant;
+import java.time.InstantSource;
+import java.time.temporal.ChronoUnit;
+import java.util.ArrayList;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Optional;
+import java.util.Set;
+import java.util.UUID;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.ExecutorService;
+import java.util.concurrent.Executors;
+import java.util.concurrent.Semaphore;
+import java.util.concurrent.TimeUnit;
+import java.util.function.BiConsumer;
+import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Manages this node's certificates, and renews those of its site's agents after two thirds of their lifetime. It follows the revocations
+ * in the record, and tells the agents of them, and of moves to another dedup domain. Thread-safe.
+ *
+ * <p>Every node of a site does this for all its agents: each needs only one of them, and a renewal that comes
+ * second changes nothing.
+ */
+public final class CertificateManager implements AutoCloseable {
+    private static final Logger LOG = LoggerFactory.getLogger(CertificateManager.class);
+    private static final Duration ROUND = Duration.ofMillis(500);
+    private static final Duration CALM = Duration.ofSeconds(10);
+    private static final Duration SILENT = Duration.ofSeconds(30);
+    private static final Duration ANSWER = Duration.ofSeconds(10);
+    private static final Duration SOON = Duration.ofDays(30);
+    private static final Duration CLOCKS = Duration.ofMinutes(5);
+    private static final Duration LOOK = Duration.ofMinutes(1);
+    private static final int AT_ONCE = 16;
+    private static final Set<String> SETTLED = Set.of("ACTIVE", "STANDBY", "WITNESS");
+
+    private final NodeConfig config;
+    private final TlsMaterial tls;
+    private final Map<String, TlsMaterial> own = new LinkedHashMap<>();
+    private final Optional<AgentCertIssuer> issuer;
+    private final RevocationList revocations;
+    private final Supplier<ClusterState> record;
+    private final BiConsumer<StateCommand, UUID> submit;
+    private final Supplier<String> role;
+    private final InstantSource clock;
+    private final Map<UUID, Seen> seen = new ConcurrentHashMap<>();
+    private List<VersionedResource> learned = List.of();
+    private @Nullable List<VersionedResource> clientsBefore;
+    private volatile @Nullable Endings endings;
+    private final Semaphore dialling = new Semaphore(AT_ONCE);
+    private final CertificatePollSchedule pace = new CertificatePollSchedule();
+
+    /** Of the revocations, in the round before. */
+    private String digestBefore;
+
+    private final ExecutorService threads = Executors.newVirtualThreadPerTaskExecutor();
+
+    private record Endings(Instant at, List<HostHealthReport.ExpiringCertificate> all) {}
+
+    /**
+     * An agent as it was seen last.
+     *
+     * @param life of its certificate; absent while it has shown no good one
+     * @param digest of what it was told: see {@link #news}
+     * @param busy whether it is being asked now
+     * @param nextNanos when it is asked again, unless there is news
+     * @param isReached whether it answered the last time, with a good certificate
+     */
+    private record Seen(
+            @Nullable Validity life,
+            String digest,
+            boolean busy,
+            long nextNanos,
+            @Nullable String problem,
+            boolean isReached) {}
+
+    /** All that is kept of an agent's certificate: parsed, those of 10,000 clients take 50 MB. */
+    private record Validity(Instant begins, Instant until) {
+        static Validity of(X509Certificate agent) {
+            return new Validity(agent.getNotBefore().toInstant(), agent.getNotAfter().toInstant());
+        }
+    }
+
+    /**
+     * With what this node has.
+     *
+     * @param others its certificates of other roles
+     * @param record what is applied here
+     * @param submit writes a command of an operation, or throws
+     * @param role what its site is now
+     */
+    public CertificateManager(
+            NodeConfig config,
+            TlsMaterial tls,
+            List<TlsMaterial> others,
+            Optional<AgentCertIssuer> issuer,
+            RevocationList revocations,
+            Supplier<ClusterState> record,
+            BiConsumer<StateCommand, UUID> submit,
+            Supplier<String> role,
+            InstantSource clock) {
+        this.config = config;
+        this.tls = tls;
+        this.issuer = issuer;
+        this.revocations = revocations;
+        this.record = record;
+        this.submit = submit;
+        this.role = role;
+        this.clock = clock;
+        this.digestBefore = revocations.digest();
+        own.put(tls.identity().subject(), tls);
+        others.forEach(t -> own.put(t.identity().subject(), t));
+    }
+
+    public void start(IdleBackoff backoff) {
+        threads.execute(() -> run(backoff));
+    }
+
+    private void run(IdleBackoff backoff) {
+        try {
+            while (true) {
+                try {
+                    round();
+                } catch (IOException | RuntimeException | OutOfMemoryError e) {
+                    LOG.warn("Certificates are not looked after: {}", e.toString());
+                }
+                backoff.rest(ROUND, CALM);
+            }
+        } catch (InterruptedException e) {
+            // Closed.
+        }
+    }
+
+    /** Learns what was revoked, and asks the agents that it is time to ask. */
+    private void round() throws IOException {
+        ClusterState state = record.get();
+        if (!state.isSeeded()) {
+            return;
+        }
+        boolean settled = SETTLED.contains(role.get());
+        List<VersionedResource> revoked = state.resources(Resource.Type.REVOCATION);
+        if (!revoked.equals(learned)) {
+            revocations.learn(
+                    revoked.stream()
+                            .map(r -> RevocationResource.of(r.resource()).signed())
+                            .toList());
+            learned = revoked;
+        }
+        List<VersionedResource> clients = state.resources(Resource.Type.CLIENT);
+        if (hasOneGone(clients)) {
+            revocations.clients(this::isClient);
+        }
+        if (settled && !revocations.isCurrent()) {
+            revocations.current(true);
+        }
+        if (config.site() == Site.WITNESS || issuer.isEmpty()) {
+            return;
+        }
+        long now = System.nanoTime();
+        String digest = revocations.digest();
+        boolean isNew = !digest.equals(digestBefore);
+        digestBefore = digest;
+        if (seen.size() > clients.size()) {
+            seen.keySet().removeIf(id -> state.resource(id).isEmpty());
+        }
+        // A revocation waits for no pace.
+        for (VersionedResource client : clients) {
+            Seen last = seen.get(client.resource().id());
+            if ((last == null
+                            ? isNew
+                            : !last.busy()
+                                    && last.isReached()
+                                    && !last.digest().equals(news(digest, client.resource())))
+                    && hasKey(client.resource())) {
+                begin(client.resource(), () -> tellNews(client.resource()));
+            }
+        }
+        for (VersionedResource client :
+                pace.next(clients, one -> isToBeAsked(one.resource(), now), now)) {
+            begin(
+                    client.resource(),
+                    () -> {
+                        try {
+                            visit(client.resource());
+                        } finally {
+                            pace.ended();
+                        }
+                    });
+        }
+    }
+
+    /** Changes when there is something new to tell a client's agent. */
+    private static String news(String revocationsDigest, Resource client) {
+        String move = client.optional().get(DomainMoveFields.MOVE);
+        return move == null ? revocationsDigest : revocationsDigest + " " + move.hashCode();
+    }
+
+    /** Since the round before; true in the first one. */
+    @SuppressWarnings("ReferenceEquality") // the very same list while none changes
+    private boolean hasOneGone(List<VersionedResource> clients) {
+        List<VersionedResource> before = clientsBefore;
+        clientsBefore = clients;
+        return before == null
+                || before != clients
+                        && before.stream()
+                                .anyMatch(one ->
+                                        record.get().resource(one.resource().id()).isEmpty());
+    }
+
+    private boolean isClient(String id) {
+        ClusterState state = record.get();
+        try {
+            // A node that changes its lineage has no record for a moment.
+            return !state.isSeeded() || state.resource(UUID.fromString(id)).isPresent();
+        } catch (IllegalArgumentException e) {
+            return id.equals(AgentCertIssuer.PROBE);
+        }
+    }
+
+    private boolean hasKey(Resource client) {
+        return client.optional().containsKey(AgentPublicKey.field(keySite(client)));
+    }
+
+    private boolean isToBeAsked(Resource client, long nowNanos) {
+        Seen last = seen.get(client.id());
+        return (last == null || !last.busy() && nowNanos - last.nextNanos() >= 0) && hasKey(client);
+    }
+
+    private void begin(Resource client, Runnable visit) {
+        seen.compute(
+                client.id(),
+                (_, last) ->
+                        last == null
+                                ? new Seen(null, "", true, 0, null, false)
+                                : new Seen(
+                                        last.life(),
+                                        last.digest(),
+                                        true,
+                                        0,
+                                        last.problem(),
+                                        last.isReached()));
+        threads.execute(visit);
+    }
+
+    private void tellNews(Resource client) {
+        try {
+            dialling.acquire();
+        } catch (InterruptedException e) {
+            return; // closed
+        }
+        try {
+            visit(client);
+        } finally {
+            dialling.release();
+        }
+    }
+
+    private void visit(Resource client) {
+        Seen last = seen.getOrDefault(client.id(), new Seen(null, "", true, 0, null, false));
+        Seen next;
+        try {
+            next = ask(client);
+        } catch (StatusRuntimeException e) {
+            next = silent(last, String.valueOf(AgentReportLimits.refusal(e).getMessage()));
+        } catch (ApiException e) {
+            next = silent(last, String.valueOf(e.getMessage()));
+        } catch (CertificateException | FormatException e) {
+            next = silent(last, "Its agent shows no certificate that can be read");
+        }
+        String problem = next.problem();
+        if (problem != null && !problem.equals(last.problem())) {
+            LOG.info("Client {}: {}", client.name(), problem);
+        }
+        seen.put(client.id(), next);
+    }
+
+    private static Seen silent(Seen last, String why) {
+        return new Seen(
+                last.life(),
+                last.digest(),
+                false,
+                System.nanoTime() + SILENT.toNanos(),
+                why,
+                false);
+    }
+
+    /** Whose agent this node looks after: that of its site. While DR is active, also the one agent of a device. */
+    private Site keySite(Resource client) {
+        StateQueries lookup = StateQueries.in(record.get());
+        return config.site() == Site.DR
+                        && lookup.state().epoch().site() == Site.DR
+                        && lookup.client(client.id())
+                                .filter(c -> c.view().isAtNeitherSite())
+                                .isPresent()
+                ? Site.LOCAL
+                : config.site();
+    }
+
+    /** Asks an agent for its certificate, and brings what it lacks. */
+    private Seen ask(Resource client) throws CertificateException {
+        ClientResource view = ClientResource.of(client);
+        Endpoint address =
+                config.site() == Site.DR ? view.drAddress().orElse(view.address()) : view.address();
+        AgentPublicKey recorded = AgentPublicKey.of(client, keySite(client)).orElseThrow();
+        ManagedChannel channel = GrpcTls.channel(address, tls, recorded.key());
+        try {
+            var agent =
+                    CertificatesGrpc.newBlockingStub(channel)
+                            .withMaxInboundMessageSize(CertificateService.MAX_ANSWER)
+                            .withDeadlineAfter(ANSWER.toMillis(), TimeUnit.MILLISECONDS);
+            String told = revocations.digest();
+            TellReply reply = agent.tell(TellRequest.getDefaultInstance());
+            TellRequest.Builder more = TellRequest.newBuilder();
+            if (!reply.getRevocationsDigest().equals(told)) {
+                more.addAllRevocations(revocations.texts());
+            }
+            if (isDue(CertificateChains.read(reply.getChainList()))) {
+                for (X509Certificate c :
+                        issuer.orElseThrow().issue(client, keySite(client), revocations)) {
+                    more.addChain(ByteString.copyFrom(c.getEncoded()));
+                }
+            }
+            Optional<DomainMove> move =
+                    DomainMoveDelivery.of(StateQueries.in(record.get()), client);
+            move.ifPresent(more::setMove);
+            if (!more.build().equals(TellRequest.getDefaultInstance())) {
+                reply = agent.tell(more.build());
+            }
+            List<X509Certificate> shown = CertificateChains.read(reply.getChainList());
+            boolean good = isOf(client, shown);
+            TellReply answer = reply;
+            String notMoved =
+                    move.flatMap(m ->
+                                    DomainMoveDelivery.failure(client, keySite(client), m, answer))
+                            .map(e -> e.getMessage() + ". " + e.next())
+                            .orElse(null);
+            return new Seen(
+                    good ? Validity.of(shown.getFirst()) : null,
+                    news(told, client),
+                    false,
+                    System.nanoTime() + config.certificates().every().toNanos(),
+                    good ? notMoved : "Its agent shows a certificate that is not good here",
+                    good);
+        } finally {
+            channel.shutdownNow();
+        }
+    }
+
+    /** Whether this cluster has certified a client's agent so: it could show any other. */
+    private boolean isOf(Resource client, List<X509Certificate> chain) {
+        try {
+            return !chain.isEmpty() && tls.judge(chain).subject().equals("agent/" + client.id());
+        } catch (CertificateException e) {
+            return false;
+        }
+    }
+
+    /** Whether an agent's certificate is to be renewed: two thirds of its life are over, or it is not good. */
+    private boolean isDue(List<X509Certificate> chain) {
+        if (chain.isEmpty()) {
+            return true;
+        }
+        try {
+            tls.judge(chain);
+        } catch (CertificateException e) {
+            return true;
+        }
+        return endsWithin(3, Validity.of(chain.getFirst()));
+    }
+
+    /** Whether so small a part of an agent's life is left. It begins with its key, and tells nothing of that. */
+    private boolean endsWithin(int part, Validity agent) {
+        Duration left = config.certificates().life().dividedBy(part);
+        return clock.instant().plus(left).isAfter(agent.until());
+    }
+
+    // ---------------------------------------------------------------- asked from outside
+
+    /** Certifies an agent's recorded key. */
+    String certify(CertificateApi.AgentToCertify agent) {
+        AgentCertIssuer own =
+                issuer.orElseThrow(() ->
+                        new ApiException(
+                                ApiException.Kind.REFUSED,
+                                "Node " + config.node() + " has no issuer of agents",
+                                "Ask a node of another site, or enrol this one anew: holdfast node"
+                                        + " enrol "
+                                        + config.node()));
+        Resource client =
+                record.get()
+                        .resource(agent.client())
+                        .map(VersionedResource::resource)
+                        .filter(r -> r.type() == Resource.Type.CLIENT)
+                        .orElseThrow(() ->
+                                new ApiException(
+                                        ApiException.Kind.NOT_FOUND,
+                                        "There is no client " + agent.client(),
+                                        "See the clients with: holdfast client list"));
+        return Pem.text(own.issue(client, Site.ofWord(agent.site()), revocations));
+    }
+
+    /** Takes those that are for this node. @return whose */
+    List<String> renew(CertificateApi.Renewals renewals) {
+        List<String> renewed = new ArrayList<>();
+        for (String pem : renewals.chains()) {
+            List<X509Certificate> chain = Pem.certificates(pem);
+            try {
+                if (chain.get(0).getBasicConstraints() >= 0) {
+                    String subject = IssuerIdentity.from(chain.get(0)).subject();
+                    if (issuer.isPresent() && subject.equals("issuer/" + config.node())) {
+                        issuer.get().renew(chain, tls);
+                        renewed.add(subject);
+                    }
+                } else {
+                    String subject = PeerIdentity.from(chain.get(0)).subject();
+                    TlsMaterial material = own.get(subject);
+                    if (material != null) {
+                        material.renew(chain);
+                        renewed.add(subject);
+                    }
+                }
+            } catch (CertificateException e) {
+                throw new ApiException(
+                        ApiException.Kind.REFUSED,
+                        "Node " + config.node() + ": " + e.getMessage(),
+                        "See: holdfast certificates");
+            } catch (IOException e) {
+                throw new ApiException(
+                        ApiException.Kind.FAILED,
+                        "Node " + config.node() + " cannot keep its certificate: " + e.getMessage(),
+                        "Look at its disk, then repeat it");
+            }
+        }
+        return renewed;
+    }
+
+    /** Writes a revocation into the record, and obeys it. */
+    ResourceView revoke(CertificateApi.Revoke request, UUID id) {
+        Revocation revocation;
+        try {
+            revocation = tls.revocation(request.signed());
+        } catch (CertificateException | FormatException e) {
+            throw new ApiException(
+                    ApiException.Kind.USAGE,
+                    String.valueOf(e.getMessage()),
+                    "See: holdfast client revoke --help, and the same of node and operator");
+        }
+        Instant now = clock.instant();
+        if (Duration.between(revocation.until(), now).abs().compareTo(CLOCKS) > 0) {
+            throw new ApiException(
+                    ApiException.Kind.USAGE,
+                    "Refused a revocation of "
+                            + revocation.until()
+                            + ": at node "
+                            + config.node()
+                            + " it is "
+                            + now,
+                    "Set the clocks right, and repeat it");
+        }
+        Resource resource =
+                new RevocationResource(
+                                revocation.subjects().getFirst() + " " + revocation.until(),
+                                revocation.text(),
+                                request.who() == null ? "operator" : request.who(),
+                                request.reason() == null ? "" : request.reason())
+                        .toResource(id);
+        // A revocation is named by its second: one that is repeated within it is there already.
+        Optional<Resource> same =
+                record.get()
+                        .resource(Resource.Type.REVOCATION, resource.name())
+                        .map(VersionedResource::resource)
+                        .filter(there ->
+                                RevocationResource.of(there)
+                                        .line()
+                                        .filter(line ->
+                                                line.subjects().containsAll(revocation.subjects()))
+                                        .isPresent());
+        if (same.isEmpty()) {
+            submit.accept(new StateCommand.PutResource(resource, StateCommand.NEW), id);
+        }
+        submit.accept(
+                new StateCommand.AuditNote(
+                        request.who() == null ? "operator" : request.who(),
+                        "revoked certificates: " + request.reason(),
+                        String.join(", ", revocation.subjects())),
+                UUID.randomUUID());
+        try {
+            revocations.learn(List.of(revocation.text()));
+        } catch (IOException e) {
+            LOG.warn("Revocations are not kept at {}: {}", config.data(), e.toString());
+        }
+        return ResourceView.of(same.orElse(resource), 1);
+    }
+
+    // ---------------------------------------------------------------- shown
+
+    /** What this node knows by itself. */
+    public List<CertificateView> known() {
+        List<CertificateView> all = new ArrayList<>();
+        own.forEach((subject, t) -> all.add(view(subject, subject, t.chain(), true)));
+        issuer.ifPresent(i ->
+                all.add(
+                        view(
+                                "issuer/" + config.node(),
+                                "agents of " + config.node(),
+                                i.chain(),
+                                true)));
+        X509Certificate members = tls.chain().getLast();
+        if (tls.chain().size() > 1) {
+            all.add(view("issuer/members", "issuer of members", List.of(members), false));
+        }
+        all.add(view("root", "root", List.of(tls.root()), false));
+        ClusterState state = record.get();
+        for (VersionedResource resource : state.resources(Resource.Type.OPERATOR)) {
+            OperatorResource operator = OperatorResource.of(resource.resource());
+            Instant until = Instant.parse(operator.until());
+            boolean revoked = isRevoked("operator/" + operator.name(), until);
+            all.add(
+                    new CertificateView(
+                            "operator/" + operator.name(),
+                            operator.name(),
+                            "record",
+                            moment(until),
+                            !revoked && clock.instant().plus(SOON).isAfter(until),
+                            revoked ? "revoked" : null,
+                            null));
+        }
+        for (VersionedResource client : state.resources(Resource.Type.CLIENT)) {
+            Seen last = seen.get(client.resource().id());
+            if (last != null) {
+                all.add(agent(client.resource(), last));
+            }
+        }
+        return all;
+    }
+
+    private boolean isRevoked(String subject, Instant until) {
+        return revocations
+                .until(subject)
+                .filter(r -> !until.minus(ClusterInit.MEMBER_VALIDITY).isAfter(r))
+                .isPresent();
+    }
+
+    private CertificateView agent(Resource client, Seen last) {
+        String name = client.name() + " (" + config.site().word() + ")";
+        String subject = "agent/" + client.id();
+        Validity life = last.life();
+        if (life == null) {
+            return new CertificateView(
+                    subject,
+                    name,
+                    config.node(),
+                    null,
+                    false,
+                    last.problem() == null ? "not asked yet" : last.problem(),
+                    null);
+        }
+        try {
+            tls.revocations().check(subject, life.begins());
+        } catch (CertificateException e) {
+            return new CertificateView(subject, name, config.node(), null, false, "revoked", null);
+        }
+        return new CertificateView(
+                subject,
+                name,
+                config.node(),
+                moment(life.until()),
+                // Renewed when a third is left: something stands in the way.
+                endsWithin(4, life),
+                last.problem(),
+                null);
+    }
+
+    private CertificateView view(
+            String subject, String name, List<X509Certificate> chain, boolean renewable) {
+        Instant until = chain.get(0).getNotAfter().toInstant();
+        Duration third =
+                Duration.between(chain.get(0).getNotBefore().toInstant(), until).dividedBy(3);
+        Duration soon = third.compareTo(SOON) < 0 ? third : SOON;
+        return new CertificateView(
+                subject,
+                name,
+                config.node(),
+                moment(until),
+                clock.instant().plus(soon).isAfter(until),
+                null,
+                renewable ? Pem.text(chain) : null);
+    }
+
+    /** What stands for the certificates of a node that does not answer. */
+    static CertificateView unanswered(NodeAddress node) {
+        String identity = PeerIdentity.NODE + "/" + node.id();
+        return new CertificateView(
+                identity, identity, node.id(), null, false, "the node did not answer", null);
+    }
+
+    private static Moment moment(Instant at) {
+        return Moment.of(ChronoUnit.MICROS.between(Instant.EPOCH, at));
+    }
+
+    /** Those that a person should do something about; looked for once in a minute. */
+    public List<HostHealthReport.ExpiringCertificate> ending() {
+        Endings last = endings;
+        Instant now = clock.instant();
+        if (last == null || Duration.between(last.at(), now).abs().compareTo(LOOK) >= 0) {
+            last =
+                    new Endings(
+                            now,
+                            known().stream()
+                                    .filter(CertificateView::endsSoon)
+                                    .filter(c -> c.until() != null)
+                                    .map(c ->
+                                            new HostHealthReport.ExpiringCertificate(
+                                                    c.identity(),
+                                                    c.name(),
+                                                    Objects.requireNonNull(c.until()).micros(),
+                                                    Objects.requireNonNullElse(c.problem(), "")))
+                                    .toList());
+            endings = last;
+        }
+        return last.all();
+    }
+
+    @Override
+    public void close() {
+        threads.shutdownNow();
+    }
+}

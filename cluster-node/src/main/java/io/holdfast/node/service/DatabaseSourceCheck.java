@@ -1,0 +1,27 @@
+package io.holdfast.node.service;
+
+import io.holdfast.node.api.ApiException;
+import io.holdfast.standard.DatabaseNames;
+import io.holdfast.standard.Source;
+import java.util.List;
+
+/** Refuses a database source that every backup would refuse. */
+final class DatabaseSourceCheck {
+    private DatabaseSourceCheck() {}
+
+    /** @param before the sources that the client has, which do not stand in the way of another change */
+    static void require(String client, List<String> sources, List<String> before) {
+        for (String source : sources) {
+            if (Source.isNamed(source) && !before.contains(source)) {
+                DatabaseNames.correction(Source.parse(source))
+                        .ifPresent(correction -> {
+                            throw new ApiException(
+                                    ApiException.Kind.USAGE,
+                                    "Refused client %s: %s names no database that can be backed up"
+                                            .formatted(client, source),
+                                    correction);
+                        });
+            }
+        }
+    }
+}

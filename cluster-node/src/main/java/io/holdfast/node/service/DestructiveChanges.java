@@ -1,0 +1,312 @@
+package io.holdfast.node.service;
+
+import io.holdfast.agent.packages.AttestedStatement;
+import io.holdfast.node.api.ApiException;
+import io.holdfast.node.api.ForecastView;
+import io.holdfast.node.api.Requests;
+import io.holdfast.node.api.ResourceView;
+import io.holdfast.node.init.ClientSecrets;
+import io.holdfast.node.init.DomainMoveFields;
+import io.holdfast.node.jobs.ClientUploadQuota;
+import io.holdfast.node.state.StateQueries;
+import io.holdfast.node.state.StateQueries.Client;
+import io.holdfast.replication.state.ClusterState;
+import io.holdfast.replication.state.StateCommand;
+import io.holdfast.replication.state.VersionedResource;
+import io.holdfast.standard.BackupRules;
+import io.holdfast.standard.CronSchedule;
+import io.holdfast.standard.PolicyResource;
+import io.holdfast.standard.Resource;
+import io.holdfast.standard.ScheduleResource;
+import java.time.Instant;
+import java.time.ZoneOffset;
+import java.time.ZonedDateTime;
+import java.time.temporal.ChronoUnit;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.HashSet;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Optional;
+import java.util.Set;
+import java.util.UUID;
+import java.util.stream.Stream;
+
+/**
+ * Finds the changes to the resource DB that may destroy data or protection. Stricter than the forecast, which warns a
+ * well-meaning person: whatever is not surely harmless counts. Pure; the cost grows with the clients times the plans that change.
+ */
+public final class DestructiveChanges {
+    private static final int NAMED = 10;
+
+    /** Schedules are compared from one fixed day on, so that the verdict is the same when somebody approves. */
+    private static final Instant SOME_DAY = Instant.parse("2024-01-01T00:00:00Z");
+
+    private static final int DAYS = 400;
+
+    /** What rules many clients at once. */
+    private static final Set<Resource.Type> PLANS =
+            Set.of(Resource.Type.GROUP, Resource.Type.POLICY, Resource.Type.SCHEDULE);
+
+    private final StateQueries before;
+    private final StateQueries after;
+    private final Map<String, Long> pauses;
+
+    /** The record before and after each change of a plan: writes are made one by one, and who asks can make them break off. */
+    private final List<ClusterState> between;
+
+    private DestructiveChanges(
+            StateQueries before,
+            StateQueries after,
+            List<ClusterState> between,
+            Map<String, Long> pauses) {
+        this.between = between;
+        this.pauses = pauses;
+        this.before = before;
+        this.after = after;
+    }
+
+    /**
+     * Of some changes, whichever versions they expect. One that the record would refuse does none.
+     *
+     * @throws ApiException USAGE when one cannot be read, or is written twice
+     */
+    public static DestructiveChanges of(ClusterState now, Requests.Changes changes) {
+        ChangeImpact.DryRun trial = new ChangeImpact.DryRun(now, SOME_DAY);
+        List<ForecastView.Refusal> refused = new ArrayList<>();
+        Set<UUID> written = new HashSet<>();
+        List<ClusterState> between = new ArrayList<>();
+        boolean replanned = false;
+        for (ResourceView view : changes.put()) {
+            Resource next = ResourceService.checked(view);
+            if (!written.add(next.id())) {
+                throw new ApiException(
+                        ApiException.Kind.USAGE,
+                        "Refused: "
+                                + view.type()
+                                + " "
+                                + view.name()
+                                + " is written twice in one request",
+                        "Send only what it is to become");
+            }
+            boolean replans =
+                    PLANS.contains(next.type())
+                            && now.resource(next.id())
+                                    .filter(old -> !old.resource().equals(next))
+                                    .isPresent();
+            if (replanned || (replans && written.size() > 1)) {
+                between.add(trial.state());
+            }
+            replanned = replans;
+            trial.take(
+                    view.name(),
+                    new StateCommand.PutResource(next, StateCommand.ANY_VERSION),
+                    refused);
+        }
+
+        changes.delete()
+                .forEach(id ->
+                        trial.take(
+                                id.toString(),
+                                new StateCommand.DeleteResource(id, StateCommand.ANY_VERSION),
+                                refused));
+        return new DestructiveChanges(
+                StateQueries.in(now), StateQueries.in(trial.state()), between, new HashMap<>());
+    }
+
+    /** This, and the same up to each place where it may break off. */
+    private Stream<DestructiveChanges> stages() {
+        return Stream.concat(
+                Stream.of(this),
+                between.stream()
+                        .map(state ->
+                                new DestructiveChanges(
+                                        before, StateQueries.in(state), List.of(), pauses)));
+    }
+
+    /** The clients whose backups may end sooner. */
+    public List<Client> keptShorter() {
+        return stages().flatMap(stage -> before.clients().stream().filter(stage::isKeptShorter))
+                .distinct()
+                .toList();
+    }
+
+    private boolean isKeptShorter(Client client) {
+        return !after.keeping(client.id()).keepsAllOf(before.keeping(client.id()));
+    }
+
+    /** A sentence for each kind of harm; empty when there is none. */
+    public List<String> lines() {
+        Map<String, List<String>> kinds = new LinkedHashMap<>();
+        stages().flatMap(DestructiveChanges::ofClients)
+                .distinct()
+                .forEach(found ->
+                        kinds.computeIfAbsent(found.getKey(), _ -> new ArrayList<>())
+                                .add(found.getValue()));
+
+        kinds.put("Backed up no more", ChangeImpact.stopped(before, after));
+        kinds.put("In no new backup", ChangeImpact.dropped(before, after));
+        kinds.put("Nothing at DR would stand for", ChangeImpact.unreachable(before, after));
+        kinds.put("Locked, and nobody can take that back", ChangeImpact.locked(before, after));
+        kinds.put("People may no longer be told by alert", changed(Resource.Type.ALERT));
+        kinds.put("Backups may no longer be opened with key", changed(Resource.Type.DOMAIN_KEY));
+        kinds.put("Other programs may run as root on clients, by", signed());
+        List<String> lines = new ArrayList<>();
+        kinds.forEach((what, names) -> {
+            if (!names.isEmpty()) {
+                lines.add(what + ": " + some(names) + ".");
+            }
+        });
+        lines.addAll(ProtectionDowngrades.of(before, after));
+        return lines;
+    }
+
+    /** The first of some names, and how many follow. */
+    public static String some(List<String> names) {
+        return String.join(", ", names.subList(0, Math.min(NAMED, names.size())))
+                + (names.size() > NAMED ? " and " + (names.size() - NAMED) + " more" : "");
+    }
+
+    /** Each kind of harm with each client's name. */
+    private Stream<Map.Entry<String, String>> ofClients() {
+        return before.clients().stream()
+                .flatMap(was ->
+                        after.client(was.id()).stream()
+                                .flatMap(now -> ofClient(was, now).stream())
+                                .map(what -> Map.entry(what, was.view().name())));
+    }
+
+    private List<String> ofClient(Client was, Client now) {
+        List<String> found = new ArrayList<>();
+        PolicyResource old = before.policy(was);
+        PolicyResource next = after.policy(now);
+        if (isKeptShorter(was)) {
+            found.add("Backups may end sooner");
+        }
+        if (isRaised(old.rpo(), next.rpo())
+                || isRarer(schedule(before, was), schedule(after, now))) {
+            found.add("Backed up less often");
+        }
+        if (ClientUploadQuota.limit(after, now).orElse(Long.MAX_VALUE)
+                < ClientUploadQuota.limit(before, was).orElse(Long.MAX_VALUE)) {
+            found.add("A lower quota may refuse backups");
+        }
+        if (next.maxShrink() > old.maxShrink()) {
+            found.add("A backup that has lost more files would count as good");
+        }
+        if (leavesOutMore(was.view().rules(), now.view().rules())) {
+            found.add("More may be left out of new backups");
+        }
+        if (was.view().drAddress().isPresent() && now.view().drAddress().isEmpty()) {
+            found.add("No stand-in at DR any more");
+        }
+        if (now.view().retired() && !was.view().retired()) {
+            found.add("Retired");
+        }
+        Resource from = resource(before, was);
+        Resource to = resource(after, now);
+        boolean moves = !was.view().domainKey().equals(now.view().domainKey());
+        if (!ClientSecrets.fields(to).entrySet().containsAll(ClientSecrets.fields(from).entrySet())
+                || !DomainMoveFields.former(to).containsAll(DomainMoveFields.former(from))
+                || (moves && !DomainMoveFields.hasLeft(to, before.key(was).domain()))) {
+            found.add("The record would lose keys of");
+        } else if (moves
+                || !Objects.equals(
+                        from.optional().get(DomainMoveFields.MOVE),
+                        to.optional().get(DomainMoveFields.MOVE))) {
+            found.add("Moved to another dedup domain");
+        }
+        return found;
+    }
+
+    /** Whether a bound is higher, or gone. */
+    private static <T extends Comparable<T>> boolean isRaised(Optional<T> was, Optional<T> now) {
+        return was.isPresent() && (now.isEmpty() || now.get().compareTo(was.get()) > 0);
+    }
+
+    private static boolean leavesOutMore(BackupRules was, BackupRules now) {
+        // The order of patterns counts: only leaving some away is surely harmless.
+        List<String> kept =
+                was.exclude().stream()
+                        .filter(p -> p.startsWith("!") || now.exclude().contains(p))
+                        .toList();
+        return !(now.exclude().isEmpty() || kept.equals(now.exclude()))
+                || isRaised(now.excludeLarger(), was.excludeLarger())
+                || (now.oneFileSystem() && !was.oneFileSystem())
+                || (now.excludeCaches() && !was.excludeCaches());
+    }
+
+    private static Resource resource(StateQueries record, Client client) {
+        return record.state().resource(client.id()).orElseThrow().resource();
+    }
+
+    private static Resource schedule(StateQueries record, Client client) {
+        return record.state()
+                .resource(Resource.Type.SCHEDULE, record.group(client).schedule())
+                .orElseThrow()
+                .resource();
+    }
+
+    private boolean isRarer(Resource was, Resource now) {
+        return !was.info().equals(now.info())
+                && (pauses(now) > pauses(was)
+                        || ScheduleResource.of(now).isTighterThan(ScheduleResource.of(was)));
+    }
+
+    /** The longest time without a start, in hours, within more than a year. */
+    private long pauses(Resource schedule) {
+        CronSchedule cron = ScheduleResource.of(schedule).cron();
+        return pauses.computeIfAbsent(
+                cron.toString(),
+                _ -> {
+                    ZonedDateTime at =
+                            cron.next(SOME_DAY.atZone(ZoneOffset.UTC))
+                                    .truncatedTo(ChronoUnit.HOURS);
+                    ZonedDateTime end = at.plusDays(DAYS);
+                    long longest = 0;
+                    while (at.isBefore(end)) {
+                        ZonedDateTime next =
+                                cron.next(at.plusMinutes(59)).truncatedTo(ChronoUnit.HOURS);
+                        longest = Math.max(longest, ChronoUnit.HOURS.between(at, next));
+                        at = next;
+                    }
+                    return longest;
+                });
+    }
+
+    /** The vendors and methods of which something else is said. The same statement may be signed again. */
+    private List<String> signed() {
+        return Stream.of(Resource.Type.VENDOR, Resource.Type.METHOD)
+                .flatMap(type -> after.state().resources(type).stream())
+                .map(VersionedResource::resource)
+                .filter(now ->
+                        before.state()
+                                .resource(now.id())
+                                .filter(was -> says(was.resource(), now))
+                                .isEmpty())
+                .map(now -> now.type().word() + " " + now.name())
+                .toList();
+    }
+
+    private static boolean says(Resource was, Resource now) {
+        return was.equals(now)
+                || was.type() == now.type()
+                        && AttestedStatement.of(was)
+                                .statement()
+                                .equals(AttestedStatement.of(now).statement());
+    }
+
+    private List<String> changed(Resource.Type type) {
+        return before.state().resources(type).stream()
+                .map(VersionedResource::resource)
+                .filter(was ->
+                        after.state()
+                                .resource(was.id())
+                                .filter(now -> now.resource().equals(was))
+                                .isEmpty())
+                .map(Resource::name)
+                .toList();
+    }
+}

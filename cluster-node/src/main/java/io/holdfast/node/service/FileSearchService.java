@@ -1,0 +1,335 @@
+package io.holdfast.node.service;
+
+import io.grpc.Context;
+import io.grpc.Status;
+import io.grpc.StatusRuntimeException;
+import io.holdfast.agent.proto.v1.FindOrder;
+import io.holdfast.agent.proto.v1.FindReply;
+import io.holdfast.agent.proto.v1.TicketBody;
+import io.holdfast.catalog.CatalogFilter;
+import io.holdfast.catalog.CatalogPiece;
+import io.holdfast.catalog.CatalogRow;
+import io.holdfast.chunk.ChunkId;
+import io.holdfast.node.api.ApiException;
+import io.holdfast.node.api.FindApi;
+import io.holdfast.node.api.FoundView;
+import io.holdfast.node.api.FoundView.Cause;
+import io.holdfast.node.jobs.AgentReportLimits;
+import io.holdfast.node.jobs.JobPlanner;
+import io.holdfast.node.state.CatalogResponses;
+import io.holdfast.node.state.ClusterLog;
+import io.holdfast.node.state.PeerClients;
+import io.holdfast.node.state.StateQueries;
+import io.holdfast.node.state.StateQueries.Client;
+import io.holdfast.node.view.ApiViews;
+import io.holdfast.replication.state.JobRecord;
+import io.holdfast.standard.Endpoint;
+import io.holdfast.standard.Identifier;
+import io.holdfast.standard.Permission;
+import io.holdfast.standard.Rights;
+import io.holdfast.standard.Site;
+import io.holdfast.transport.auth.JobTickets;
+import io.holdfast.transport.wire.RemoteException;
+import io.holdfast.transport.wire.RpcErrors;
+import io.holdfast.transport.wire.WireCodec;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.Comparator;
+import java.util.HashMap;
+import java.util.Iterator;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+import java.util.TreeSet;
+import java.util.concurrent.ExecutorService;
+import java.util.concurrent.Executors;
+import java.util.concurrent.Semaphore;
+import java.util.concurrent.TimeUnit;
+import java.util.function.Consumer;
+import java.util.stream.Stream;
+
+/**
+ * Finds files by asking the agents at the active site, and the stand-in of one that is silent. For each client it costs one
+ * question to each catalog, a ticket, and one call. Nothing of a search is kept here. Thread-safe; blocks.
+ */
+public final class FileSearchService implements FindApi {
+    /** Of one search: each takes a connection for a minute, and jobs need theirs. */
+    private static final int MAX_CLIENTS = 2048;
+
+    /** After it no more agents are asked. */
+    private static final Duration WHOLE = Duration.ofSeconds(20);
+
+    private static final Duration ONE_OF_MANY = Duration.ofSeconds(6);
+    private static final Duration ALONE = Duration.ofSeconds(25);
+
+    /** Enough for a small client to index its backups before it answers. */
+    private static final int INDEX_MILLIS = 1_000;
+
+    /** Agents that are asked at once, by all searches together. */
+    private final Semaphore calls = new Semaphore(32, true);
+
+    private final LeaderRouter router;
+    private final ClusterLog log;
+    private final PeerClients peers;
+
+    /** A part of the node's API. */
+    public FileSearchService(LeaderRouter router, ClusterLog log, PeerClients peers) {
+        this.router = router;
+        this.log = log;
+        this.peers = peers;
+    }
+
+    @Override
+    public FoundView find(Search search) {
+        SearchResultMerger found = new SearchResultMerger(search);
+        return router.write(leader -> leader.find(search), () -> askAll(search, found));
+    }
+
+    private FoundView askAll(Search search, SearchResultMerger found) {
+        StateQueries lookup = StateQueries.in(log.state());
+        Rights rights =
+                search.scope() == null ? Rights.ADMINISTRATOR : Rights.parse(search.scope());
+        List<Client> clients =
+                (search.client() == null
+                                ? lookup.clients()
+                                : List.of(lookup.client(search.client())))
+                        .stream()
+                                .filter(client -> !client.view().isDevice()) // it has no files
+                                .filter(client ->
+                                        rights.may(
+                                                Permission.RESTORE,
+                                                lookup.state()
+                                                        .resource(client.id())
+                                                        .orElseThrow()
+                                                        .resource()))
+                                .toList();
+        Duration patience = clients.size() == 1 ? ALONE : ONE_OF_MANY;
+        long end = System.nanoTime() + WHOLE.toNanos();
+        try (ExecutorService threads = Executors.newVirtualThreadPerTaskExecutor()) {
+            int asked = 0;
+            for (Client client : clients) {
+                long left = end - System.nanoTime();
+                if (asked++ < MAX_CLIENTS
+                        && left > 0
+                        && calls.tryAcquire(left, TimeUnit.NANOSECONDS)) {
+                    threads.execute(() -> askOrTell(lookup, client, search, patience, found));
+                } else {
+                    found.gap(
+                            client.view().name(),
+                            Cause.LEFT_OUT,
+                            "Not asked: too many clients for one search. Search it alone");
+                }
+            }
+        } catch (InterruptedException e) {
+            Thread.currentThread().interrupt();
+            throw new ApiException(
+                    ApiException.Kind.UNAVAILABLE, "The search was interrupted", "Try again");
+        }
+        return found.view();
+    }
+
+    private void askOrTell(
+            StateQueries lookup,
+            Client client,
+            Search search,
+            Duration patience,
+            SearchResultMerger found) {
+        String name = client.view().name();
+        // Cancelled at the end, or the agent would send on, into our memory.
+        try (Context.CancellableContext call = Context.current().withCancellation()) {
+            call.run(() -> ask(lookup, client, search, patience, found));
+        } catch (StatusRuntimeException e) {
+            found.gap(
+                    name,
+                    Cause.SILENT,
+                    e.getStatus().getCode() == Status.Code.UNIMPLEMENTED
+                            ? "Its agent cannot search yet. Install the newest version"
+                            : lookup.readable(
+                                    String.valueOf(AgentReportLimits.refusal(e).getMessage())));
+        } catch (RuntimeException e) {
+            found.gap(
+                    name,
+                    Cause.LEFT_OUT,
+                    e instanceof ApiException said
+                            ? String.valueOf(said.getMessage())
+                            : e.toString());
+        } finally {
+            calls.release();
+        }
+    }
+
+    private void ask(
+            StateQueries lookup,
+            Client client,
+            Search search,
+            Duration patience,
+            SearchResultMerger found) {
+        String name = client.view().name();
+        Set<String> leftOut = new TreeSet<>();
+        List<CatalogRow> newest = rows(lookup, client, Long.MAX_VALUE, leftOut::add);
+        List<CatalogRow> meant =
+                search.at() == null
+                        ? newest
+                        : asItWas(rows(lookup, client, search.at(), leftOut::add));
+        if (meant.size() > JobTickets.MAX_PIECES) {
+            meant = meant.subList(0, JobTickets.MAX_PIECES);
+            leftOut.add(
+                    "Only its newest "
+                            + meant.size()
+                            + " backups were searched. For an older one, name its time");
+        }
+        leftOut.forEach(why -> found.gap(name, Cause.LEFT_OUT, why));
+        if (meant.isEmpty()) {
+            return;
+        }
+        if (StateQueries.suspension(client.view(), lookup.state().epoch().site()).isPresent()) {
+            found.gap(
+                    name,
+                    Cause.SILENT,
+                    "It has no stand-in at DR. With the passphrase, another client can open its backups");
+            return;
+        }
+        FindOrder order =
+                order(lookup, client, Stream.concat(meant.stream(), newest.stream()))
+                        .setPieces(WireCodec.bytes(meant.stream().map(CatalogRow::header).toList()))
+                        .setPattern(search.pattern())
+                        .setExact(search.exact())
+                        .setLimit(search.limit())
+                        .setWaitMillis(INDEX_MILLIS)
+                        .build();
+        Site active = lookup.state().epoch().site();
+        Endpoint own = agent(lookup, client);
+        Optional<Endpoint> other = active == Site.DR ? Optional.empty() : client.view().drAddress();
+        Optional<Iterator<FindReply>> replies =
+                heard(own, client, order, patience)
+                        .or(() ->
+                                other.flatMap(
+                                        standIn -> heard(standIn, client, order, ONE_OF_MANY)));
+        if (replies.isPresent()) {
+            found.answer(name, meant.stream().map(CatalogRow::record).toList(), replies.get());
+        } else {
+            found.gap(
+                    name,
+                    Cause.SILENT,
+                    "Its agent at "
+                            + own
+                            + " does not answer"
+                            + other.map(standIn -> ", nor its stand-in at " + standIn).orElse("")
+                            + ". Start it; or, with the passphrase, let another client open its backups");
+        }
+    }
+
+    /** The answer of an agent, once it has begun; empty when the agent is silent. */
+    private Optional<Iterator<FindReply>> heard(
+            Endpoint agent, Client client, FindOrder order, Duration patience) {
+        Iterator<FindReply> replies = peers.agent(agent, client.id(), patience).find(order);
+        try {
+            var _ = replies.hasNext();
+            return Optional.of(replies);
+        } catch (StatusRuntimeException e) {
+            RemoteException said = RpcErrors.of(e);
+            if (said instanceof RemoteException.Unavailable gone && !gone.fromServer()
+                    || e.getStatus().getCode() == Status.Code.DEADLINE_EXCEEDED) {
+                return Optional.empty();
+            }
+            throw e;
+        }
+    }
+
+    /**
+     * Has a client's agent bring its index up to date, and waits some seconds for that.
+     *
+     * @throws RuntimeException when it or a catalog does not answer
+     */
+    public void index(Client client) {
+        StateQueries lookup = StateQueries.in(log.state());
+        List<CatalogRow> all =
+                rows(
+                        lookup,
+                        client,
+                        Long.MAX_VALUE,
+                        why -> {
+                            throw new ApiException(ApiException.Kind.UNAVAILABLE, why, "");
+                        });
+        FindOrder order =
+                order(lookup, client, all.stream()).setWaitMillis(5 * INDEX_MILLIS).build();
+        try (Context.CancellableContext call = Context.current().withCancellation()) {
+            call.run(() ->
+                    peers.agent(agent(lookup, client), client.id(), ONE_OF_MANY)
+                            .find(order)
+                            .next());
+        }
+    }
+
+    private static Endpoint agent(StateQueries lookup, Client client) {
+        return lookup.physical(new Identifier(client.view().address(), "READ", List.of(), ""))
+                .endpoint();
+    }
+
+    /** Of backups, newest first: those down to the first one that is of all its client's sources. */
+    static List<CatalogRow> asItWas(List<CatalogRow> rows) {
+        long incomplete =
+                rows.stream()
+                        .map(row -> row.record().optional())
+                        .takeWhile(fields ->
+                                fields.containsKey(JobRecord.PARTIAL)
+                                        || fields.containsKey(JobRecord.LACKS))
+                        .count();
+        return rows.stream().limit(incomplete + 1).toList();
+    }
+
+    /** What can be restored of a client, newest first; more than a ticket holds, where there is more. */
+    private List<CatalogRow> rows(
+            StateQueries lookup, Client client, long untilMicros, Consumer<String> leftOut) {
+        CatalogFilter own = CatalogFilter.all().ofClient(client.id());
+        CatalogFilter filter =
+                untilMicros == Long.MAX_VALUE ? own : own.between(Long.MIN_VALUE, untilMicros + 1);
+        CatalogResponses<CatalogPiece> asked =
+                CatalogResponses.ask(
+                        PeerClients.catalogsAt(lookup, lookup.state().epoch().site()),
+                        server -> peers.catalog(server).newest(filter, 2 * JobTickets.MAX_PIECES));
+        asked.silent()
+                .keySet()
+                .forEach(server ->
+                        leftOut.accept(
+                                "Catalog "
+                                        + server
+                                        + " does not answer: what it lists was not searched"));
+        return asked.found().stream()
+                .map(CatalogPiece::row)
+                .filter(row -> !ApiViews.isGone(lookup.state(), row.record()))
+                .sorted(
+                        Comparator.comparingLong(
+                                        (CatalogRow row) -> row.record().backupTimeMicros())
+                                .reversed())
+                .toList();
+    }
+
+    /** An order with one ticket for each storage that has some of these pieces. */
+    private FindOrder.Builder order(StateQueries lookup, Client client, Stream<CatalogRow> pieces) {
+        Map<Endpoint, Identifier> inputs = new HashMap<>();
+        Map<Identifier, List<ChunkId>> stores = new LinkedHashMap<>();
+        for (CatalogRow row : pieces.distinct().limit(JobTickets.MAX_PIECES).toList()) {
+            Identifier input =
+                    lookup.physicalToRead(
+                            JobPlanner.readOf(
+                                    Identifier.parse(row.record().location()), row.piece()),
+                            row.piece());
+            stores.computeIfAbsent(
+                            inputs.computeIfAbsent(input.endpoint(), _ -> input),
+                            _ -> new ArrayList<>())
+                    .add(row.header());
+        }
+        FindOrder.Builder order = FindOrder.newBuilder().setContext(peers.context());
+        stores.forEach((input, headers) -> {
+            TicketBody.Builder ticket =
+                    JobPlanner.namesTicket(client, lookup.key(client).domain(), headers);
+            order.addStoresBuilder()
+                    .setInput(input.toString())
+                    .setTicket(peers.ticket(ticket, input.endpoint()));
+        });
+        return order;
+    }
+}

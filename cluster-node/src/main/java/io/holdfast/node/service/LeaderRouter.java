@@ -1,0 +1,180 @@
+package io.holdfast.node.service;
+
+import io.holdfast.node.api.ApiException;
+import io.holdfast.node.api.Caller;
+import io.holdfast.node.api.Glance;
+import io.holdfast.node.api.NodeApi;
+import io.holdfast.node.api.Saved;
+import io.holdfast.node.site.SiteController;
+import io.holdfast.node.state.ClusterLog;
+import io.holdfast.node.state.WriteAckWaiter;
+import io.holdfast.replication.state.ClusterState;
+import io.holdfast.replication.state.StateCommand;
+import io.holdfast.standard.Endpoint;
+import java.time.Duration;
+import java.util.List;
+import java.util.Optional;
+import java.util.function.Function;
+import java.util.function.Supplier;
+
+/** Routes a request to this node or the leader, and reports how safe a write is. Thread-safe. */
+public final class LeaderRouter {
+    /** How long a write waits for a leader: a lease, and an election after it. */
+    private static final Duration ELECTION = Duration.ofSeconds(12);
+
+    private final WriteForwarder atLeader = new WriteForwarder(new Leadership(), ELECTION);
+
+    private final String self;
+    private final ClusterLog log;
+    private final SiteController site;
+    private final WriteAckWaiter acks;
+    private final Function<Endpoint, NodeApi> nodes;
+
+    LeaderRouter(
+            String self,
+            ClusterLog log,
+            SiteController site,
+            WriteAckWaiter acks,
+            Function<Endpoint, NodeApi> nodes) {
+        this.self = self;
+        this.log = log;
+        this.site = site;
+        this.acks = acks;
+        this.nodes = nodes;
+    }
+
+    /** Whether another node has sent the current request on. */
+    public static boolean isSentOn() {
+        return Caller.current().map(Caller::forwardedBy).isPresent();
+    }
+
+    /** Somebody reads, and may act next. */
+    void wake() {
+        if (!Glance.isCurrent()) {
+            site.tempo().stir();
+        }
+    }
+
+    /** The leader of the active site, when that is another node which may be asked for us. */
+    private Optional<NodeApi> leader() {
+        wake();
+        if (site.serves() || isSentOn()) {
+            return Optional.empty();
+        }
+        return site.activeLeader()
+                .filter(id -> !id.equals(self))
+                .flatMap(id -> log.state().mbr().flatMap(mbr -> mbr.node(id)))
+                .map(node -> nodes.apply(Endpoint.of(node.host(), node.restPort())));
+    }
+
+    /** Does it at the leader of the active site: here, or there. */
+    public <T> T write(Function<NodeApi, T> there, Supplier<T> here) {
+        site.tempo().stir();
+        return atLeader.write(there, here);
+    }
+
+    /**
+     * Writes what the cluster's ack policy binds, here or at the leader, and says how safe it is. What can
+     * not be PROTECTED now is refused where the policy asks for protection.
+     */
+    public <T> Saved<T> save(String what, Function<NodeApi, Saved<T>> there, Supplier<T> here) {
+        return write(
+                there,
+                () -> {
+                    acks.require(what);
+                    return saved(true, log.noting(here));
+                });
+    }
+
+    /** The same for what deals with the loss of a site or a store: no policy stands in its way. */
+    public <T> Saved<T> saveAnyway(Function<NodeApi, Saved<T>> there, Supplier<T> here) {
+        return write(there, () -> saved(false, log.noting(here)));
+    }
+
+    <T> Saved<T> saved(boolean binds, ClusterLog.WriteResult<T> did) {
+        return acks.saved(did.lineage(), did.index(), binds, did.result());
+    }
+
+    /** Writes here, in order, and says how safe that is. No policy stands in its way. */
+    public Saved<?> written(List<StateCommand> commands) {
+        return saved(false, log.noting(() -> commands.stream().map(log::submit).toList()));
+    }
+
+    /** The record for those who join. No policy stands in their way: a node may join to make it hold again. */
+    InvitationService.Store book() {
+        return new InvitationService.Store() {
+            @Override
+            public ClusterState state() {
+                return log.state();
+            }
+
+            @Override
+            public boolean serves() {
+                return site.serves();
+            }
+
+            @Override
+            public void write(List<StateCommand> commands) {
+                site.tempo().stir();
+                var _ = written(commands);
+            }
+        };
+    }
+
+    private final class Leadership implements WriteForwarder.Leadership {
+        @Override
+        public boolean serves() {
+            return site.serves();
+        }
+
+        @Override
+        public Optional<NodeApi> leader() {
+            return LeaderRouter.this.leader();
+        }
+
+        @Override
+        public boolean mayHaveOneSoon() {
+            return !isSentOn() && site.role().equals("ACTIVE");
+        }
+
+        @Override
+        public ApiException cannotServe() {
+            return LeaderRouter.this.cannotServe();
+        }
+    }
+
+    private ApiException cannotServe() {
+        boolean active = site.role().equals("ACTIVE");
+        return new ApiException(
+                active ? ApiException.Kind.UNAVAILABLE : ApiException.Kind.REFUSED,
+                "Refused at node "
+                        + self
+                        + ": its site is "
+                        + site.role()
+                        + " in epoch "
+                        + site.epoch()
+                        + (active ? ", and no leader is known" : ""),
+                active
+                        ? "Try again when a leader is elected; see: holdfast status"
+                        : "Send it to a node of site " + site.epoch().site().word(),
+                site.epoch().toString(),
+                site.role(),
+                null);
+    }
+
+    /** Reads what the leader knows best; here when it cannot be asked. */
+    public <T> T read(Function<NodeApi, T> there, Supplier<T> here) {
+        Optional<NodeApi> leader = leader();
+        if (leader.isPresent()) {
+            try {
+                return there.apply(leader.get());
+            } catch (ApiException e) {
+                if (e.kind() != ApiException.Kind.UNAVAILABLE
+                        && e.kind() != ApiException.Kind.UNKNOWN) {
+                    throw e;
+                }
+            }
+        }
+        return here.get();
+    }
+}

@@ -1,0 +1,450 @@
+package io.holdfast.node.service;
+
+import io.holdfast.chunk.bucket.BucketSyncStatus;
+import io.holdfast.chunk.folder.FolderChunkStore;
+import io.holdfast.chunk.gc.CollectableStore;
+import io.holdfast.common.SecurityAlarmLog;
+import io.holdfast.node.api.CertificateView;
+import io.holdfast.node.api.JobView;
+import io.holdfast.node.api.MetricsView;
+import io.holdfast.node.api.MetricsView.Kind;
+import io.holdfast.node.api.RpoAtRisk;
+import io.holdfast.node.site.SiteController;
+import io.holdfast.node.state.ClusterLog;
+import io.holdfast.node.state.SiteAckProgress;
+import io.holdfast.node.state.StateQueries;
+import io.holdfast.node.state.WriteAckWaiter;
+import io.holdfast.node.stores.StoreReplication;
+import io.holdfast.node.view.ApiViews;
+import io.holdfast.node.view.BackupFreshness;
+import io.holdfast.replication.ship.ShipStatus;
+import io.holdfast.replication.state.ClusterState;
+import io.holdfast.replication.state.GcRun;
+import io.holdfast.replication.state.JobRecord;
+import io.holdfast.replication.state.ReplicationStatus;
+import io.holdfast.standard.Site;
+import io.holdfast.storage.service.ClientBudgets;
+import java.time.Instant;
+import java.time.InstantSource;
+import java.time.temporal.ChronoUnit;
+import java.util.ArrayList;
+import java.util.Comparator;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Locale;
+import java.util.Map;
+import java.util.Optional;
+import java.util.TreeMap;
+import java.util.function.Predicate;
+import java.util.function.Supplier;
+
+/**
+ * The metrics of this node: its state, its log, its own store. Asks nobody else, so that
+ * a monitoring system may ask every node every few seconds. What only the leader of the active site
+ * knows is absent elsewhere.
+ */
+public final class NodeMetrics {
+    private final String node;
+    private final Site site;
+    private final ClusterLog log;
+    private final SiteController controller;
+    private final WriteAckWaiter acks;
+    private final StoreReplication shipping;
+    private final Optional<FolderChunkStore> store;
+    private final Predicate<JobRecord> shown;
+    private final HealthCollector collector;
+    private final SecurityAlarmLog alarms;
+    private final InstantSource clock;
+    private Supplier<List<CertificateView>> certificates = List::of;
+    private Supplier<Optional<ClientBudgets>> budgets = Optional::empty;
+
+    /**
+     * @param shown whether a job's piece may be shown DR_PROTECTED
+     */
+    public NodeMetrics(
+            String node,
+            Site site,
+            ClusterLog log,
+            SiteController controller,
+            WriteAckWaiter acks,
+            StoreReplication shipping,
+            Optional<FolderChunkStore> store,
+            Predicate<JobRecord> shown,
+            HealthCollector collector,
+            SecurityAlarmLog alarms,
+            InstantSource clock) {
+        this.node = node;
+        this.site = site;
+        this.log = log;
+        this.controller = controller;
+        this.acks = acks;
+        this.shipping = shipping;
+        this.store = store;
+        this.shown = shown;
+        this.collector = collector;
+        this.alarms = alarms;
+        this.clock = clock;
+    }
+
+    /** Who knows this node's certificates, and those that it has seen. */
+    public void tells(Supplier<List<CertificateView>> known) {
+        certificates = known;
+    }
+
+    /** Who has the budgets of this node's storage, once that is served. */
+    public void countsRefusalsOf(Supplier<Optional<ClientBudgets>> storage) {
+        budgets = storage;
+    }
+
+    public MetricsView view() {
+        SampleCollector sheet = new SampleCollector();
+        ClusterState state = log.state();
+        boolean leads = controller.serves();
+        site(sheet, state, leads);
+        log(sheet, leads);
+        if (leads) {
+            risk(sheet, acks.atRisk(), ChronoUnit.MICROS.between(Instant.EPOCH, clock.instant()));
+        }
+        pieces(sheet, state);
+        for (WriteAckWaiter.Outcome outcome : WriteAckWaiter.Outcome.values()) {
+            sheet.counter(
+                    "holdfast_writes",
+                    "Writes of operators that this process answered, by level.",
+                    Map.of("level", outcome.name().toLowerCase(Locale.ROOT)),
+                    acks.count(outcome));
+        }
+        jobs(sheet, state);
+        // Two disks of one node are one sample.
+        collector.needs().stream()
+                .map(n -> Map.of("kind", n.kind(), "subject", n.subject()))
+                .distinct()
+                .forEach(labels ->
+                        sheet.gauge(
+                                "holdfast_needs_somebody",
+                                "1 for each thing that status begins with.",
+                                labels,
+                                1));
+        BackupFreshness.ages(StateQueries.in(state), clock.instant())
+                .forEach((client, seconds) ->
+                        sheet.gauge(
+                                "holdfast_last_success_age_seconds",
+                                "Since the newest good backup of a client began; of one that never"
+                                        + " had any, since it was added.",
+                                Map.of("client", client),
+                                seconds));
+        shipping.status().ifPresent(s -> shipping(sheet, s));
+        store.ifPresent(s -> store(sheet, s));
+        store.flatMap(FolderChunkStore::bucket).ifPresent(b -> bucket(sheet, b.report()));
+        budgets.get().ifPresent(b -> refusals(sheet, b));
+        collection(sheet, state);
+        alarms.alarms()
+                .forEach(a ->
+                        sheet.counter(
+                                "holdfast_alarms",
+                                "What this process refused, that only an attacker or a broken"
+                                        + " program does.",
+                                Map.of("kind", a.kind(), "subject", a.subject()),
+                                a.count()));
+        for (CertificateView certificate : certificates.get()) {
+            if (certificate.until() != null) {
+                sheet.gauge(
+                        "holdfast_certificate_expiry_seconds",
+                        "When a certificate ends, in seconds since 1970; of agents, those of this"
+                                + " site.",
+                        Map.of("identity", certificate.identity()),
+                        certificate.until().micros() / 1e6);
+            }
+        }
+        return sheet.view();
+    }
+
+    private void site(SampleCollector sheet, ClusterState state, boolean leads) {
+        sheet.gauge(
+                "holdfast_site",
+                "1; its labels say what this node is.",
+                Map.of(
+                        "node",
+                        node,
+                        "site",
+                        site.word(),
+                        "role",
+                        controller.role(),
+                        "mode",
+                        controller.epoch().site() == Site.DR ? "DR" : "NORMAL",
+                        "epoch",
+                        controller.epoch().toString(),
+                        "active_site",
+                        controller.epoch().site().word()),
+                1);
+        sheet.gauge(
+                "holdfast_epoch",
+                "Number of the newest epoch that this node obeys.",
+                Map.of("site", controller.epoch().site().word()),
+                controller.epoch().n());
+        for (ReplicationStatus.Mode mode : ReplicationStatus.Mode.values()) {
+            boolean now =
+                    leads
+                            ? controller.state().replication().name().equals(mode.name())
+                            : state.repl().mode() == mode;
+            sheet.gauge(
+                    "holdfast_replication",
+                    "1 for the state of replication to the other site; elsewhere than at the leader"
+                            + " as the record says.",
+                    Map.of("state", mode.name()),
+                    now ? 1 : 0);
+        }
+        sheet.gauge(
+                "holdfast_ack_policy",
+                "1 for the cluster's ack policy; binds says whether it holds now.",
+                Map.of(
+                        "policy",
+                        state.ackPolicy().word(),
+                        "binds",
+                        Boolean.toString(state.ackPolicy() == state.bindingPolicy())),
+                1);
+    }
+
+    private void log(SampleCollector sheet, boolean leads) {
+        sheet.gauge(
+                "holdfast_raft_leader", "1 where this node leads.", Map.of(), log.leads() ? 1 : 0);
+        long applied = log.appliedIndex();
+        sheet.gauge(
+                "holdfast_raft_applied_index", "Newest log entry applied here.", Map.of(), applied);
+        if (leads) {
+            SiteAckProgress known = log.acknowledged();
+            String name = "holdfast_acknowledged_index";
+            String help = "Newest log entry that a quorum of a site has; -1 for none.";
+            sheet.gauge(name, help, Map.of("site", site.word()), known.ownSite(applied));
+            sheet.gauge(name, help, Map.of("site", site.peer().word()), known.otherSite());
+            sheet.gauge(
+                    "holdfast_protected_index",
+                    "Newest log entry that a quorum of both sites has; -1 for none.",
+                    Map.of(),
+                    known.protectedIndex());
+        }
+    }
+
+    private static void risk(SampleCollector sheet, RpoAtRisk risk, long nowMicros) {
+        boolean none = risk.changes() == 0 && risk.bytes() == 0;
+        sheet.gauge(
+                "holdfast_rpo_at_risk_seconds",
+                "Age of the oldest change that a loss of this site would cost; 0 for none.",
+                Map.of(),
+                none ? 0.0 : Math.max(0.0, (nowMicros - risk.since().micros()) / 1e6));
+        sheet.gauge(
+                "holdfast_rpo_at_risk_changes",
+                "Log entries that the other site is not known to have.",
+                Map.of(),
+                risk.changes());
+        sheet.gauge(
+                "holdfast_rpo_at_risk_bytes",
+                "Stored bytes of the data pieces that are not DR_PROTECTED.",
+                Map.of(),
+                risk.bytes());
+    }
+
+    private static void pieces(SampleCollector sheet, ClusterState state) {
+        sheet.gauge(
+                "holdfast_unprotected_pieces",
+                "Data pieces that are not DR_PROTECTED.",
+                Map.of(),
+                state.unprotectedPieces().size());
+    }
+
+    /** What jobs are told apart by. */
+    private record Kinds(String kind, String state, String level, boolean green) {}
+
+    private Kinds kinds(StateQueries lookup, JobRecord job) {
+        boolean protectedNow = shown.test(job);
+        boolean recorded = protectedNow || log.acknowledged().isRecorded(job, log::appliedIndex);
+        JobView.Safety safety =
+                ApiViews.safety(lookup, job, protectedNow, recorded, acks.isAway(), null);
+        return new Kinds(job.kind(), job.state().name(), safety.reached(), safety.green());
+    }
+
+    private void jobs(SampleCollector sheet, ClusterState state) {
+        StateQueries lookup = StateQueries.in(state);
+        Map<Kinds, Long> counts = new TreeMap<>(Comparator.comparing(Kinds::toString));
+        state.jobs().forEach(job -> counts.merge(kinds(lookup, job), 1L, Long::sum));
+        counts.forEach((key, count) ->
+                sheet.gauge(
+                        "holdfast_jobs",
+                        "Jobs in the record, by outcome, and of backups by the level reached.",
+                        Map.of(
+                                "kind",
+                                key.kind(),
+                                "state",
+                                key.state(),
+                                "level",
+                                key.level(),
+                                "green",
+                                Boolean.toString(key.green())),
+                        count));
+    }
+
+    private static void shipping(SampleCollector sheet, ShipStatus s) {
+        sheet.gauge(
+                "holdfast_shipping_backlog_bytes",
+                "Bytes of frames in this node's store that the other site's store may lack.",
+                Map.of(),
+                s.lagBytes());
+        sheet.gauge(
+                "holdfast_shipping_backlog_chunks",
+                "Frames in this node's store that the other site's store may lack.",
+                Map.of(),
+                s.lagFrames());
+        sheet.counter(
+                "holdfast_shipped_bytes",
+                "Bytes of frames moved to the other site's store.",
+                Map.of(),
+                s.bytesMoved());
+        sheet.gauge(
+                "holdfast_shipping",
+                "1; its label says what the shipper is doing.",
+                Map.of("state", s.state().name()),
+                1);
+    }
+
+    private static void store(SampleCollector sheet, CollectableStore store) {
+        var usage = store.usage();
+        sheet.gauge(
+                "holdfast_store_bytes",
+                "Bytes of frames in this node's store.",
+                Map.of(),
+                usage.frameBytes());
+        sheet.gauge(
+                "holdfast_store_chunks", "Frames in this node's store.", Map.of(), usage.frames());
+        sheet.gauge(
+                "holdfast_store_free_bytes",
+                "Free bytes of the file system below this node's store.",
+                Map.of(),
+                usage.freeBytes());
+        var collected = store.collected();
+        sheet.gauge(
+                "holdfast_store_damaged_chunks",
+                "Frames in this node's store that are known to be damaged, and not put back yet.",
+                Map.of(),
+                collected.damagedFrames());
+        sheet.gauge(
+                "holdfast_gc_fossil_bytes",
+                "Bytes of this node's store that a mark has found without use.",
+                Map.of(),
+                collected.fossils().values().stream().mapToLong(c -> c.bytes()).sum());
+        sheet.counter(
+                "holdfast_gc_deleted_bytes",
+                "Bytes deleted from this node's store since the process began.",
+                Map.of(),
+                collected.deletedBytes());
+    }
+
+    private static void refusals(SampleCollector sheet, ClientBudgets budgets) {
+        budgets.refusals()
+                .forEach((resource, count) ->
+                        sheet.counter(
+                                "holdfast_budget_refusals",
+                                "Requests that this node's storage refused or slowed because a client's budget was used up.",
+                                Map.of("resource", resource.label()),
+                                count));
+    }
+
+    private static void bucket(SampleCollector sheet, BucketSyncStatus report) {
+        sheet.gauge(
+                "holdfast_bucket_up",
+                "0 while this node's store cannot keep its bucket up.",
+                Map.of(),
+                report.trouble().isEmpty() ? 1 : 0);
+        sheet.gauge(
+                "holdfast_bucket_waiting_bytes",
+                "Bytes of this node's store that its bucket does not have yet.",
+                Map.of(),
+                report.waitingBytes());
+        sheet.gauge(
+                "holdfast_bucket_bytes",
+                "Bytes of the objects that hold this node's store.",
+                Map.of(),
+                report.storedBytes());
+        sheet.counter(
+                "holdfast_bucket_requests",
+                "Requests to the bucket, each try counted.",
+                Map.of(),
+                report.traffic().requests());
+        sheet.counter(
+                "holdfast_bucket_failures",
+                "Those of them that failed.",
+                Map.of(),
+                report.traffic().failures());
+        sheet.counter(
+                "holdfast_bucket_written_bytes",
+                "Bytes sent to the bucket.",
+                Map.of(),
+                report.traffic().bytesWritten());
+        sheet.counter(
+                "holdfast_bucket_read_bytes",
+                "Bytes read from the bucket.",
+                Map.of(),
+                report.traffic().bytesRead());
+    }
+
+    /** The newest run of each kind, and whether it goes on. */
+    private static void collection(SampleCollector sheet, ClusterState state) {
+        Map<String, GcRun> newest = new TreeMap<>();
+        state.gcRuns().forEach(r -> newest.put(r.site() + "/" + r.storage() + "/" + r.work(), r));
+        for (GcRun run : newest.values()) {
+            boolean open = run.endedMicros() == 0;
+            Map<String, String> labels =
+                    Map.of(
+                            "site",
+                            run.site().word(),
+                            "storage",
+                            run.storage().toString(),
+                            "work",
+                            run.work().name(),
+                            "outcome",
+                            open ? "RUNNING" : run.outcome());
+            sheet.gauge(
+                    "holdfast_gc_last_run_seconds",
+                    "When the newest run of garbage collection ended, or began while it goes on, in"
+                            + " seconds since 1970.",
+                    labels,
+                    (open ? run.beganMicros() : run.endedMicros()) / 1e6);
+        }
+    }
+
+    /** Collects samples under their metrics, in the order in which they come. */
+    private static final class SampleCollector {
+        private final Map<String, Rows> metrics = new LinkedHashMap<>();
+
+        private record Rows(String help, Kind kind, List<MetricsView.Sample> samples) {}
+
+        void gauge(String name, String help, Map<String, String> labels, long value) {
+            add(name, help, Kind.GAUGE, labels, (double) value);
+        }
+
+        void gauge(String name, String help, Map<String, String> labels, double value) {
+            add(name, help, Kind.GAUGE, labels, value);
+        }
+
+        void counter(String name, String help, Map<String, String> labels, long value) {
+            add(name, help, Kind.COUNTER, labels, (double) value);
+        }
+
+        private void add(
+                String name, String help, Kind kind, Map<String, String> labels, double value) {
+            metrics.computeIfAbsent(name, _ -> new Rows(help, kind, new ArrayList<>()))
+                    .samples()
+                    .add(new MetricsView.Sample(labels, value));
+        }
+
+        MetricsView view() {
+            return new MetricsView(
+                    metrics.entrySet().stream()
+                            .map(m ->
+                                    new MetricsView.Metric(
+                                            m.getKey(),
+                                            m.getValue().help(),
+                                            m.getValue().kind(),
+                                            m.getValue().samples()))
+                            .toList());
+        }
+    }
+}

@@ -1,0 +1,190 @@
+package io.holdfast.node.service;
+
+import com.google.common.hash.Hashing;
+import io.holdfast.node.api.Moment;
+import io.holdfast.node.api.OwnerApi;
+import io.holdfast.node.jobs.JobPlanner;
+import io.holdfast.node.jobs.OwnerCopyRestores;
+import io.holdfast.node.state.ClientOwnership;
+import io.holdfast.node.state.OwnerPortalData;
+import io.holdfast.node.state.StateQueries;
+import io.holdfast.replication.state.ClusterState;
+import io.holdfast.replication.state.JobRecord;
+import io.holdfast.replication.state.JobState;
+import java.time.Instant;
+import java.time.ZoneOffset;
+import java.util.ArrayList;
+import java.util.Comparator;
+import java.util.List;
+import java.util.Optional;
+import java.util.Set;
+import java.util.UUID;
+import java.util.concurrent.TimeUnit;
+import java.util.stream.Stream;
+
+/** The pending notifications of a data owner. Pure. It has names of systems, and none of files: a message leaves the house. */
+final class OwnerNotifications {
+    /** A reminder waits so long, so that no job which ended before it is still on its way into the record. */
+    private static final long SETTLED_MICROS = TimeUnit.MINUTES.toMicros(1);
+
+    private final StateQueries record;
+    private final Set<UUID> own;
+    private final String person;
+    private final OwnerPortalData.Preferences kept;
+    private final Instant now;
+
+    /**
+     * One thing to tell.
+     *
+     * @param micros when it happened
+     * @param page of the portal on which to go on
+     */
+    record Item(long micros, String kind, String text, String page) {}
+
+    OwnerNotifications(
+            StateQueries all, String person, OwnerPortalData.Preferences kept, Instant now) {
+        List<UUID> clients = ClientOwnership.clientsOf(all.state(), person);
+        this.record = all.only(clients);
+        this.own = Set.copyOf(clients);
+        this.person = person;
+        this.kept = kept;
+        this.now = now;
+    }
+
+    /** Oldest first. */
+    List<Item> after(long micros) {
+        Stream<Item> greeting =
+                Stream.of(
+                        new Item(
+                                kept.savedMicros(),
+                                "greeting",
+                                "From now on, messages about your systems come here.",
+                                "/settings"));
+        return Stream.of(
+                        greeting,
+                        reminders(micros),
+                        kept.settings().tell() == OwnerApi.Tell.NEVER
+                                ? Stream.<Item>empty()
+                                : happenings(micros))
+                .flatMap(some -> some)
+                .filter(item -> item.micros() > micros)
+                .sorted(Comparator.comparingLong(Item::micros))
+                .toList();
+    }
+
+    private Stream<Item> happenings(long after) {
+        ClusterState state = record.state();
+        return record.clients().stream()
+                .flatMap(client ->
+                        Stream.concat(
+                                state.jobsOf(client.id()).stream()
+                                        .filter(job -> job.endedMicros() > after)
+                                        .flatMap(job -> of(job).stream()),
+                                OwnerPortalData.messages(state, client.id()).stream()
+                                        .filter(message -> !message.ofOwner())
+                                        .map(message ->
+                                                new Item(
+                                                        message.at().micros(),
+                                                        "answer",
+                                                        message.by()
+                                                                + " of the backup team has written about "
+                                                                + client.view().name()
+                                                                + ".",
+                                                        "/systems/" + client.id() + "/messages"))));
+    }
+
+    private Optional<Item> of(JobRecord job) {
+        boolean failed = job.state() == JobState.FAILED;
+        Optional<StateQueries.Client> source =
+                Optional.of(ClientOwnership.sourceOf(job))
+                        .filter(own::contains)
+                        .flatMap(record::client);
+        if (source.isEmpty()
+                || !(failed || job.state().isComplete())
+                || JobPlanner.isDryRun(job.job())) {
+            return Optional.empty();
+        }
+        boolean test = OwnerCopyRestores.isTest(job);
+        String kind =
+                failed
+                        ? "failed"
+                        : test && record.state().resource(job.id()).isEmpty() // its verdict
+                                ? "tested"
+                                : job.state() == JobState.COMPLETE ? "done" : "warned";
+        String how =
+                switch (kind) {
+                    case "failed" -> "has failed";
+                    case "tested" -> "waits for your verdict";
+                    case "warned" -> "has warnings";
+                    default -> "is done";
+                };
+        return Optional.of(
+                        new Item(
+                                job.endedMicros(),
+                                kind,
+                                "The "
+                                        + (test ? "restore test" : job.kind())
+                                        + " of "
+                                        + source.get().view().name()
+                                        + " of "
+                                        + kept.settings()
+                                                .dates()
+                                                .time(Moment.of(job.openedMicros()), ZoneOffset.UTC)
+                                        + " UTC "
+                                        + how
+                                        + ".",
+                                "/jobs/" + job.id()))
+                .filter(_ ->
+                        !kind.equals("done") || kept.settings().tell() == OwnerApi.Tell.ALWAYS);
+    }
+
+    /** Once in each period, at a time that follows from the person's name: not all at once, and the same for every leader. */
+    private Stream<Item> reminders(long after) {
+        long period = TimeUnit.DAYS.toMicros(kept.settings().remindDays());
+        if (period == 0) {
+            return Stream.empty();
+        }
+        long settled = now.toEpochMilli() * 1000 - SETTLED_MICROS;
+        long due =
+                settled
+                        - Math.floorMod(
+                                settled
+                                        - Math.floorMod(
+                                                Hashing.sha256()
+                                                        .hashUnencodedChars(person)
+                                                        .asLong(),
+                                                period),
+                                period);
+        if (due <= after) {
+            return Stream.empty();
+        }
+        ClusterState state = record.state();
+        List<Item> items = new ArrayList<>();
+        for (StateQueries.Client client : record.clients()) {
+            String name = client.view().name();
+            if (OwnerPortalData.handover(
+                            state, state.resource(client.id()).orElseThrow().resource())
+                    .filter(h -> h.declinedBy() == null)
+                    .isPresent()) {
+                items.add(
+                        new Item(
+                                due,
+                                "hand-over",
+                                name + " was handed over to you. Please say whether it is yours.",
+                                "/"));
+            }
+            if (!client.view().retired()
+                    && state.backedMicros(client.id()).isPresent()
+                    && RestoreTestVerdicts.isDue(state, client, now)) {
+                items.add(
+                        new Item(
+                                due,
+                                "test-due",
+                                name
+                                        + " is not certified, or not for long any more. Please test a restore.",
+                                "/systems/" + client.id() + "/test"));
+            }
+        }
+        return items.stream();
+    }
+}

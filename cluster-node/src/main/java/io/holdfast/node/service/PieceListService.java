@@ -1,0 +1,37 @@
+package io.holdfast.node.service;
+
+import io.holdfast.node.api.CatalogApi;
+import io.holdfast.node.api.Requests;
+import io.holdfast.node.jobs.DrProtectionMarker;
+import io.holdfast.node.state.ClusterLog;
+import io.holdfast.node.state.PeerClients;
+import io.holdfast.node.state.StateQueries;
+
+/** Lists the pieces of all catalogs, through the leader or, when none answers, from this node. Thread-safe; blocks. */
+public final class PieceListService implements CatalogApi {
+    private final LeaderRouter router;
+    private final PieceService pieces;
+
+    /** Of a node. */
+    public PieceListService(
+            LeaderRouter router,
+            ClusterLog log,
+            PeerClients peers,
+            DrProtectionMarker marker,
+            StatusService status) {
+        this.router = router;
+        this.pieces = new PieceService(() -> seeded(log), peers, marker, status);
+    }
+
+    /** Refuses while this node has no record: that is not a cluster without pieces. */
+    private static StateQueries seeded(ClusterLog log) {
+        StateQueries lookup = StateQueries.in(log.state());
+        var _ = lookup.mbr();
+        return lookup;
+    }
+
+    @Override
+    public PieceList listPieces(Requests.PieceFilter filter) {
+        return router.read(leader -> leader.listPieces(filter), () -> pieces.list(filter));
+    }
+}

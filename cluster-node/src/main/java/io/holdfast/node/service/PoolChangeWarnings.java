@@ -1,0 +1,68 @@
+package io.holdfast.node.service;
+
+import io.holdfast.node.state.PoolQueries;
+import io.holdfast.node.state.StateQueries;
+import io.holdfast.standard.DeviceResource;
+import io.holdfast.standard.Endpoint;
+import io.holdfast.standard.NodeAddress;
+import io.holdfast.standard.PoolMap;
+import io.holdfast.standard.Site;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Optional;
+
+/** Explains what a new list of a device's storages does to those that it leaves out. Pure. */
+final class PoolChangeWarnings {
+    private PoolChangeWarnings() {}
+
+    /** At most a sentence for each device and site. */
+    static List<String> of(StateQueries before, StateQueries after) {
+        List<String> lines = new ArrayList<>();
+        for (DeviceResource device : after.devices()) {
+            List<String> old =
+                    before.devices().stream()
+                            .filter(one -> one.name().equals(device.name()))
+                            .flatMap(one -> one.storages().stream())
+                            .toList();
+            for (Site site : List.of(Site.LOCAL, Site.DR)) {
+                List<String> named = at(after, site, device.storages());
+                if (!named.equals(at(after, site, old))) {
+                    after.at(device.storage(), site)
+                            .flatMap(pool -> note(site, members(before, pool), named))
+                            .ifPresent(note -> lines.add("Device " + device.name() + ": " + note));
+                }
+            }
+        }
+        return lines;
+    }
+
+    private static Optional<String> note(Site site, List<String> members, List<String> named) {
+        List<String> left = members.stream().filter(node -> !named.contains(node)).toList();
+        if (left.isEmpty()) {
+            return Optional.empty();
+        }
+        return Optional.of(
+                named.isEmpty()
+                        ? "no node of site %s is named, so the pool there goes on as it was told last, with %s. To change it, name the members that it is to have."
+                                .formatted(site.word(), String.join(", ", members))
+                        : "the pool of site %s loses %s, and all its backups will be on %s. --storages names every member, also those that stay."
+                                .formatted(
+                                        site.word(),
+                                        String.join(", ", left),
+                                        String.join(", ", named)));
+    }
+
+    private static List<String> at(StateQueries record, Site site, List<String> nodes) {
+        return nodes.stream()
+                .filter(node -> record.mbr().siteOf(node).equals(Optional.of(site)))
+                .toList();
+    }
+
+    /** Those that a pool is to have; of a plain storage, its node. */
+    private static List<String> members(StateQueries record, Endpoint storage) {
+        return PoolQueries.at(record.state(), storage)
+                .map(pool -> pool.goal().members().stream().map(PoolMap.Member::node).toList())
+                .orElseGet(() ->
+                        record.mbr().nodeAt(storage.host()).map(NodeAddress::id).stream().toList());
+    }
+}

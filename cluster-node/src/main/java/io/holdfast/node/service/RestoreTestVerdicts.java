@@ -1,0 +1,288 @@
+package io.holdfast.node.service;
+
+import com.fasterxml.jackson.core.JsonProcessingException;
+import io.holdfast.common.WeakMemoizer;
+import io.holdfast.node.api.ApiException;
+import io.holdfast.node.api.Moment;
+import io.holdfast.node.api.OwnerApi;
+import io.holdfast.node.client.ApiJson;
+import io.holdfast.node.client.SignedRequest;
+import io.holdfast.node.state.StateQueries;
+import io.holdfast.node.view.HealthChecks;
+import io.holdfast.node.view.OwnerHealthChecks;
+import io.holdfast.replication.state.ClusterState;
+import io.holdfast.replication.state.VersionedResource;
+import io.holdfast.standard.ClientResource;
+import io.holdfast.standard.FormatException;
+import io.holdfast.standard.Resource;
+import io.holdfast.transport.pki.MemberCredentials;
+import io.holdfast.transport.pki.Pem;
+import io.holdfast.transport.tls.CertifiedRights;
+import io.holdfast.transport.tls.PeerIdentity;
+import io.holdfast.transport.tls.TlsMaterial;
+import java.nio.charset.StandardCharsets;
+import java.security.cert.CertificateException;
+import java.time.Duration;
+import java.time.Instant;
+import java.time.InstantSource;
+import java.util.ArrayList;
+import java.util.Comparator;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Locale;
+import java.util.Map;
+import java.util.Optional;
+import java.util.UUID;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The owners' verdicts on restore tests, in the cluster state. Each is a resource that holds an owner's request as it was signed; what is
+ * shown of it is read from these very bytes. Its name is client, time of the test and job, so a client's verdicts stand together, oldest
+ * first. Thread-safe.
+ */
+final class RestoreTestVerdicts {
+    static final String PATH = "/api/v1/owners/verdicts";
+
+    /** So many are kept of one client. The audit log has them all. */
+    static final int OF_A_CLIENT = 20;
+
+    /** So many are kept in all, beside the newest of each client: each takes about 3 kB of every node's memory. */
+    static final int OLDER = 4_000;
+
+    private static final Duration REMINDER = Duration.ofDays(14);
+    private static final String STATEMENT = "statement";
+    private static final String SATISFIED = "satisfied";
+
+    private final TlsMaterial tls;
+
+    /** By the resource itself, which is another one when it changes. */
+    private final WeakMemoizer<Resource, OwnerApi.Verdict> checked = new WeakMemoizer<>();
+
+    RestoreTestVerdicts(TlsMaterial tls) {
+        this.tls = tls;
+    }
+
+    /** For how long after its test a good verdict counts. */
+    static Duration life(ClientResource client) {
+        return Duration.ofDays(client.critical() ? 90 : 365);
+    }
+
+    /** When a good verdict on a test that began then ends. */
+    static Moment until(long beganMicros, ClientResource client) {
+        return Moment.of(beganMicros + life(client).toNanos() / 1000);
+    }
+
+    /** What the record keeps of a judgement. */
+    static Resource resource(OwnerApi.Judgement judgement, SignedRequest signed) {
+        OwnerApi.RestoreTest test = judgement.test();
+        Map<String, String> info = new HashMap<>(signed.headers());
+        info.put(STATEMENT, new String(signed.body(), StandardCharsets.UTF_8));
+        info.put(SATISFIED, Boolean.toString(judgement.satisfied()));
+        return new Resource(
+                test.job(),
+                "",
+                "",
+                name(test),
+                Resource.Type.VERDICT,
+                info,
+                Optional.empty(),
+                Map.of());
+    }
+
+    private static String name(OwnerApi.RestoreTest test) {
+        return String.format(
+                Locale.ROOT, "%s %018d %s", test.client(), test.began().micros(), test.job());
+    }
+
+    static long beganMicros(Resource verdict) {
+        return Long.parseLong(verdict.name().split(" ", 3)[1]);
+    }
+
+    /** By the id of their client; oldest first. */
+    static Map<String, List<Resource>> byClient(ClusterState state) {
+        return state.resources(Resource.Type.VERDICT).stream()
+                .map(VersionedResource::resource)
+                .collect(Collectors.groupingBy(RestoreTestVerdicts::client));
+    }
+
+    /** Those on one client; oldest first. */
+    static List<Resource> of(ClusterState state, UUID client) {
+        return state.resources(Resource.Type.VERDICT, client.toString()).stream()
+                .map(VersionedResource::resource)
+                .toList();
+    }
+
+    /** Whether a client should be tested: it never was, a good verdict ends soon, or is of another folder. No signature is looked at. */
+    static boolean isDue(ClusterState state, StateQueries.Client client, Instant now) {
+        List<Resource> all = of(state, client.id());
+        if (all.isEmpty()) {
+            return true;
+        }
+        Resource newest = all.getLast();
+        return isGood(newest)
+                && (endsSoon(newest, client.view(), now)
+                        || !newest.info()
+                                .getOrDefault(STATEMENT, "")
+                                .contains(
+                                        "\"source\":" + ApiJson.print(client.view().sourcePath())));
+    }
+
+    static boolean isGood(Resource verdict) {
+        return Boolean.parseBoolean(verdict.info().get(SATISFIED));
+    }
+
+    private static boolean endsSoon(Resource verdict, ClientResource client, Instant now) {
+        return until(beganMicros(verdict), client).micros()
+                < now.plus(REMINDER).toEpochMilli() * 1000;
+    }
+
+    /** Whether a resource is a verdict on a client that is there. Who removed a no would bring back the yes before it. */
+    static boolean isEvidence(ClusterState state, UUID id) {
+        return state.resource(id)
+                .map(VersionedResource::resource)
+                .filter(resource -> resource.type() == Resource.Type.VERDICT)
+                .flatMap(verdict -> StateQueries.uuid(client(verdict)))
+                .flatMap(state::resource)
+                .isPresent();
+    }
+
+    private static String client(Resource verdict) {
+        return verdict.name().split(" ", 2)[0];
+    }
+
+    /** Those that are too many. */
+    static List<Resource> surplus(ClusterState state) {
+        List<Resource> surplus = new ArrayList<>();
+        List<Resource> older = new ArrayList<>();
+        for (List<Resource> own : byClient(state).values()) {
+            int first = Math.max(0, own.size() - OF_A_CLIENT);
+            surplus.addAll(own.subList(0, first));
+            older.addAll(own.subList(first, own.size() - 1));
+        }
+        older.sort(Comparator.comparingLong(RestoreTestVerdicts::beganMicros));
+        surplus.addAll(older.subList(0, Math.max(0, older.size() - OLDER)));
+        return surplus;
+    }
+
+    /** Owners who are not satisfied, and good verdicts that end: for status and alerts. */
+    static Stream<HealthChecks.Fact> facts(ClusterState state, Instant now) {
+        return byClient(state).entrySet().stream()
+                .sorted(Map.Entry.comparingByKey())
+                .flatMap(own ->
+                        StateQueries.uuid(own.getKey())
+                                .flatMap(id -> StateQueries.in(state).client(id))
+                                .map(StateQueries.Client::view)
+                                .filter(client -> !client.retired())
+                                .flatMap(client -> fact(client, own.getValue().getLast(), now))
+                                .stream());
+    }
+
+    private static Optional<HealthChecks.Fact> fact(
+            ClientResource client, Resource newest, Instant now) {
+        if (!isGood(newest)) {
+            return Optional.of(
+                    new HealthChecks.Fact.OfOwners(
+                            OwnerHealthChecks.Topic.NOT_CERTIFIED,
+                            client.name(),
+                            beganMicros(newest)));
+        }
+        return endsSoon(newest, client, now)
+                ? Optional.of(
+                        new HealthChecks.Fact.OfOwners(
+                                OwnerHealthChecks.Topic.TEST_DUE,
+                                client.name(),
+                                until(beganMicros(newest), client).micros()))
+                : Optional.empty();
+    }
+
+    /**
+     * Checks the newest verdict of some clients, so that no list has to: each has a certificate and a signature of its own, which
+     * take milliseconds.
+     *
+     * @return how many were not checked before; fewer than {@code most} when none is left
+     */
+    int checkAhead(ClusterState state, int most) {
+        List<Resource> done = new ArrayList<>();
+        for (List<Resource> own : byClient(state).values()) {
+            if (done.size() == most) {
+                break;
+            }
+            try {
+                var _ =
+                        checked.of(
+                                own.getLast(),
+                                verdict -> {
+                                    OwnerApi.Verdict said = withoutProof(verdict);
+                                    done.add(verdict);
+                                    return said;
+                                });
+            } catch (ApiException e) {
+                // It cannot be read, which is told to whoever asks for it.
+            }
+        }
+        return done.size();
+    }
+
+    /** What a resource says, and whether its signature proves that. */
+    OwnerApi.Verdict brief(Resource verdict) {
+        return checked.of(verdict, this::withoutProof);
+    }
+
+    private OwnerApi.Verdict withoutProof(Resource verdict) {
+        OwnerApi.Verdict all = read(verdict);
+        return new OwnerApi.Verdict(all.judgement(), all.by(), all.at(), null, all.flaw());
+    }
+
+    /** The same with the proof, which is too long to be kept twice. */
+    OwnerApi.Verdict read(Resource verdict) {
+        String statement = verdict.info().getOrDefault(STATEMENT, "");
+        try {
+            SignedRequest signed =
+                    SignedRequest.read(
+                                    "POST",
+                                    PATH,
+                                    statement.getBytes(StandardCharsets.UTF_8),
+                                    verdict.info()::get)
+                            .orElseThrow(() -> new CertificateException("it has no signature"));
+            var judgement = (OwnerApi.Judgement) ApiJson.read(statement, OwnerApi.Judgement.class);
+            return new OwnerApi.Verdict(
+                    judgement,
+                    PeerIdentity.from(signed.chain().getFirst()).id(),
+                    Moment.of(signed.time().toEpochMilli() * 1000),
+                    new OwnerApi.Proof(
+                            statement,
+                            signed.text(tls.identity().cluster()),
+                            verdict.info().getOrDefault(SignedRequest.SIGNATURE, ""),
+                            Pem.text(signed.chain())),
+                    flaw(verdict, judgement, signed));
+        } catch (CertificateException | JsonProcessingException | FormatException e) {
+            throw new ApiException(
+                    ApiException.Kind.FAILED,
+                    "Verdict " + verdict.id() + " in the record cannot be read: " + e.getMessage(),
+                    "No honest node writes such a one. Tell an administrator");
+        }
+    }
+
+    /** Certificates are judged as of the signature: who has left since was an owner then. */
+    private @Nullable String flaw(
+            Resource verdict, OwnerApi.Judgement judgement, SignedRequest signed) {
+        try {
+            var _ =
+                    TlsMaterial.of(
+                                    new MemberCredentials(tls.root(), tls.chain(), tls.key()),
+                                    InstantSource.fixed(signed.time()))
+                            .signer(signed.chain(), PeerIdentity.OPERATOR);
+        } catch (CertificateException e) {
+            return "This cluster has not given its signer that certificate";
+        }
+        if (!CertifiedRights.orNone(signed.chain().getFirst()).isOwner()) {
+            return "Its signer is no data owner";
+        }
+        return signed.isSignedFor(tls.identity().cluster())
+                        && verdict.name().equals(name(judgement.test()))
+                ? null
+                : "It is not what was signed";
+    }
+}

@@ -1,0 +1,94 @@
+package io.holdfast.node.service;
+
+import io.holdfast.node.jobs.AgentReportLimits;
+import io.holdfast.node.state.StateQueries;
+import io.holdfast.replication.state.ClusterState;
+import io.holdfast.replication.state.JobRecord;
+import java.time.Duration;
+import java.time.Instant;
+import java.time.InstantSource;
+import java.time.temporal.ChronoUnit;
+import java.util.HashMap;
+import java.util.Map;
+import java.util.UUID;
+import java.util.function.Consumer;
+import java.util.function.Supplier;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Schedules the indexing of new backups ahead of searches: one idle client at a time, some minutes after its backup. An agent that misses
+ * its turn catches up at its next backup or search. Run by the leader, in one thread; it looks at the record's jobs once in
+ * {@link #QUIET}.
+ */
+public final class SearchIndexScheduler implements Runnable {
+    private static final Logger LOG = LoggerFactory.getLogger(SearchIndexScheduler.class);
+
+    static final Duration QUIET = Duration.ofMinutes(5);
+
+    private final Supplier<ClusterState> state;
+    private final Consumer<StateQueries.Client> index;
+    private final InstantSource clock;
+
+    /** For each client, the end of the newest backup that its agent was told to index. */
+    private final Map<UUID, Long> told = new HashMap<>();
+
+    /** Backups that ended before have had their turn: a node that starts does not call every agent. */
+    private final long firstMicros;
+
+    private Instant looked;
+
+    /** @param index tells a client's agent; may block, and throw */
+    public SearchIndexScheduler(
+            Supplier<ClusterState> state,
+            Consumer<StateQueries.Client> index,
+            InstantSource clock) {
+        this.state = state;
+        this.index = index;
+        this.clock = clock;
+        this.looked = clock.instant();
+        this.firstMicros =
+                ChronoUnit.MICROS.between(Instant.EPOCH, looked.minus(QUIET.multipliedBy(2)));
+    }
+
+    @Override
+    public synchronized void run() {
+        if (Duration.between(looked, clock.instant()).abs().compareTo(QUIET) < 0) {
+            return;
+        }
+        looked = clock.instant();
+        for (Map.Entry<UUID, Long> due : due(state.get()).entrySet()) {
+            if (Thread.currentThread().isInterrupted()) {
+                return; // this node leads no more
+            }
+            told.put(due.getKey(), due.getValue());
+            try {
+                StateQueries.in(state.get())
+                        .client(due.getKey())
+                        .filter(client -> !client.view().isDevice())
+                        .ifPresent(index);
+            } catch (RuntimeException e) {
+                LOG.info(
+                        "Client {} does not index its backups now: {}",
+                        due.getKey(),
+                        AgentReportLimits.line(e.getMessage()));
+            }
+        }
+    }
+
+    /** Backups of this epoch alone count: just after a failover, the storage is needed for restores. */
+    private Map<UUID, Long> due(ClusterState now) {
+        long quietSince = ChronoUnit.MICROS.between(Instant.EPOCH, looked.minus(QUIET));
+        Map<UUID, Long> due = new HashMap<>();
+        for (JobRecord job : now.jobs()) {
+            if (job.row().isPresent()
+                    && job.epoch().equals(now.epoch())
+                    && job.endedMicros() <= quietSince
+                    && job.endedMicros() > told.getOrDefault(job.client(), firstMicros)) {
+                due.merge(job.client(), job.endedMicros(), Math::max);
+            }
+        }
+        now.openJobs().forEach(job -> due.remove(job.client()));
+        return due;
+    }
+}

@@ -1,0 +1,219 @@
+package io.holdfast.node.service;
+
+import io.holdfast.agent.orders.NamePattern;
+import io.holdfast.agent.proto.v1.FindReply;
+import io.holdfast.agent.proto.v1.FindSummary;
+import io.holdfast.agent.proto.v1.FoundPath;
+import io.holdfast.common.PathEscaper;
+import io.holdfast.node.api.ApiException;
+import io.holdfast.node.api.FindApi;
+import io.holdfast.node.api.FoundView;
+import io.holdfast.node.api.FoundView.Cause;
+import io.holdfast.node.api.Moment;
+import io.holdfast.node.jobs.AgentReportLimits;
+import io.holdfast.standard.CatalogRecord;
+import io.holdfast.standard.ClientResource;
+import io.holdfast.standard.FormatException;
+import io.holdfast.standard.Source;
+import java.util.ArrayList;
+import java.util.BitSet;
+import java.util.Comparator;
+import java.util.Iterator;
+import java.util.List;
+import java.util.PriorityQueue;
+import java.util.function.Function;
+
+/**
+ * Merges the agents' results of one search. An agent may be a thief's. So little is read of it; it can name only
+ * its client's backups, and paths that fit the pattern; and where there are more hits than the limit, clients take turns, so
+ * that none can push out another's. Thread-safe; knows no clock and no wire.
+ */
+final class SearchResultMerger {
+    /** Read of one agent. */
+    static final int MAX_BYTES = 256 << 10;
+
+    private static final int MAX_PATH_BYTES = 16 << 10;
+
+    /** Of the paths of all hits together. */
+    private static final int MAX_CHARS = 2 << 20;
+
+    /** The end of the year 9999. */
+    private static final long LAST_MICROS = 253_402_300_799_000_000L;
+
+    private static final Comparator<Ranked> SHOWN =
+            Comparator.comparing(Ranked::fit)
+                    .thenComparingLong(r -> -r.hit.versions().getFirst().modified().micros())
+                    .thenComparing(r -> r.hit.client())
+                    .thenComparing(r -> r.hit.path());
+
+    private final Function<byte[], NamePattern.Fit> judge;
+    private final int limit;
+    private final PriorityQueue<Ranked> kept =
+            new PriorityQueue<>(
+                    Comparator.comparingInt(Ranked::turn).thenComparing(SHOWN).reversed());
+    private final List<FoundView.Gap> gaps = new ArrayList<>();
+    private long chars;
+    private long paths;
+    private int clients;
+    private int pieces;
+
+    /** @param turn its place in its agent's answer */
+    private record Ranked(FoundView.Hit hit, NamePattern.Fit fit, int turn) {}
+
+    /** @throws ApiException USAGE for a pattern or limit that is none */
+    SearchResultMerger(FindApi.Search search) {
+        this.limit = search.limit();
+        try {
+            if (limit < 1 || limit > NamePattern.MAX_PATHS) {
+                throw new FormatException(
+                        "limit", Integer.toString(limit), 0, "1 to " + NamePattern.MAX_PATHS);
+            }
+            if (search.exact() && !search.pattern().startsWith("/")) {
+                throw new FormatException("path", search.pattern(), 0, "an absolute one");
+            }
+            this.judge = NamePattern.judge(search.pattern(), search.exact());
+        } catch (FormatException e) {
+            throw new ApiException(
+                    ApiException.Kind.USAGE,
+                    String.valueOf(e.getMessage()),
+                    "See: holdfast find --help");
+        }
+    }
+
+    /**
+     * Reads the answer of one agent, no further than it needs to.
+     *
+     * @param asked the pieces of its order
+     */
+    void answer(String client, List<CatalogRecord> asked, Iterator<FindReply> replies) {
+        FindSummary summary =
+                replies.hasNext() ? replies.next().getSummary() : FindSummary.getDefaultInstance();
+        BitSet searched =
+                BitSet.valueOf(summary.getSearched().asReadOnlyByteBuffer()).get(0, asked.size());
+        List<Moment> times = asked.stream().map(row -> Moment.of(row.backupTimeMicros())).toList();
+        int turn = 0;
+        for (long bytes = 0; turn < limit && bytes < MAX_BYTES && replies.hasNext(); turn++) {
+            FoundPath path = replies.next().getPath();
+            bytes += path.getSerializedSize();
+            NamePattern.Fit fit =
+                    isPossible(path, searched)
+                            ? judge.apply(path.getPath().toByteArray())
+                            : NamePattern.Fit.NOT;
+            if (fit == NamePattern.Fit.NOT) {
+                gap(
+                        client,
+                        Cause.LEFT_OUT,
+                        "Its agent answers what it was not asked. Look at that machine");
+                return;
+            }
+            keep(new Ranked(hit(client, path, asked, times, searched), fit, turn));
+        }
+        count(
+                turn == 0 ? 0 : Math.clamp(summary.getPaths(), turn, Integer.MAX_VALUE) - turn,
+                searched.cardinality());
+        tellGaps(client, summary, searched.cardinality(), asked.size());
+    }
+
+    private void tellGaps(String client, FindSummary summary, int searched, int asked) {
+        String part = searched + " of " + asked + " backups searched";
+        if (searched < asked && summary.getIndexing()) {
+            gap(client, Cause.INDEXING, "Its agent is still indexing: " + part);
+        } else if (searched < asked) {
+            gap(
+                    client,
+                    Cause.LEFT_OUT,
+                    part + ". " + AgentReportLimits.quoted(summary.getProblem()));
+        }
+        if (summary.getTooDeep()) {
+            gap(
+                    client,
+                    Cause.LEFT_OUT,
+                    "Folders with paths of more than 8,192 bytes were not looked into");
+        }
+    }
+
+    private static boolean isPossible(FoundPath path, BitSet searched) {
+        return path.getPath().size() <= MAX_PATH_BYTES
+                && (path.getPath().isEmpty() || path.getPath().byteAt(0) == '/')
+                && path.getVersionsCount() > 0
+                && path.getVersionsCount()
+                        <= Math.min(NamePattern.MAX_VERSIONS, searched.cardinality())
+                && path.getVersionsList().stream()
+                        .allMatch(v ->
+                                v.getNewest() >= 0
+                                        && v.getOldest() >= v.getNewest()
+                                        && searched.get(v.getNewest())
+                                        && searched.get(v.getOldest()));
+    }
+
+    private static FoundView.Hit hit(
+            String client,
+            FoundPath found,
+            List<CatalogRecord> asked,
+            List<Moment> times,
+            BitSet searched) {
+        String path =
+                found.getPath().isEmpty() ? "/" : PathEscaper.of(found.getPath().toByteArray());
+        List<FoundView.Version> versions =
+                found.getVersionsList().stream()
+                        .map(v ->
+                                new FoundView.Version(
+                                        v.getFolder(),
+                                        AgentReportLimits.count(v.getSize()),
+                                        Moment.of(
+                                                Math.clamp(
+                                                        v.getMtimeMicros(),
+                                                        -LAST_MICROS,
+                                                        LAST_MICROS)),
+                                        asked.get(v.getNewest()).piece(),
+                                        times.get(v.getOldest()),
+                                        times.get(v.getNewest()),
+                                        Math.clamp(v.getPieces(), 1, asked.size())))
+                        .toList();
+        int later = searched.previousSetBit(found.getVersions(0).getNewest() - 1);
+        while (later >= 0 && !covers(asked.get(later), path)) {
+            later = searched.previousSetBit(later - 1);
+        }
+        return new FoundView.Hit(
+                client,
+                path,
+                versions,
+                Math.clamp(found.getAllVersions(), versions.size(), asked.size()),
+                later < 0 ? null : times.get(later));
+    }
+
+    private static boolean covers(CatalogRecord piece, String path) {
+        return piece.optional()
+                .getOrDefault(CatalogRecord.SOURCES, piece.dataPiece())
+                .lines()
+                .anyMatch(source -> ClientResource.isIn(path, Source.path(source)));
+    }
+
+    private synchronized void keep(Ranked ranked) {
+        kept.add(ranked);
+        paths++;
+        chars += ranked.hit.path().length();
+        while (kept.size() > limit || chars > MAX_CHARS) {
+            chars -= kept.remove().hit.path().length();
+        }
+    }
+
+    private synchronized void count(long untold, int searched) {
+        paths += untold;
+        pieces += searched;
+        clients += searched > 0 ? 1 : 0;
+    }
+
+    synchronized void gap(String client, Cause cause, String message) {
+        gaps.add(new FoundView.Gap(client, cause, message));
+    }
+
+    synchronized FoundView view() {
+        return new FoundView(
+                kept.stream().sorted(SHOWN).map(Ranked::hit).toList(),
+                paths,
+                clients,
+                pieces,
+                gaps.stream().sorted(Comparator.comparing(FoundView.Gap::client)).toList());
+    }
+}

@@ -1,0 +1,524 @@
+package io.holdfast.node.service;
+
+import io.holdfast.catalog.CatalogStatus;
+import io.holdfast.common.SecurityAlarmLog;
+import io.holdfast.node.api.HealthView;
+import io.holdfast.node.api.Level;
+import io.holdfast.node.api.Moment;
+import io.holdfast.node.api.ReconcileView;
+import io.holdfast.node.api.RpoAtRisk;
+import io.holdfast.node.api.SitesView;
+import io.holdfast.node.api.StatusView;
+import io.holdfast.node.jobs.DrProtectionMarker;
+import io.holdfast.node.jobs.JobDrainPlanner;
+import io.holdfast.node.site.PeerMonitor;
+import io.holdfast.node.site.SiteController;
+import io.holdfast.node.state.ClusterLog;
+import io.holdfast.node.state.PeerClients;
+import io.holdfast.node.state.PoolQueries;
+import io.holdfast.node.state.StateQueries;
+import io.holdfast.node.state.WriteAckWaiter;
+import io.holdfast.node.stores.StoreReplication;
+import io.holdfast.node.view.ReturnedSiteViews;
+import io.holdfast.replication.ship.ShipStatus;
+import io.holdfast.replication.site.NodeDescription;
+import io.holdfast.replication.state.ClusterState;
+import io.holdfast.replication.state.JobRecord;
+import io.holdfast.replication.state.ReplicationStatus;
+import io.holdfast.standard.CatalogResource;
+import io.holdfast.standard.DeviceResource;
+import io.holdfast.standard.Endpoint;
+import io.holdfast.standard.Epoch;
+import io.holdfast.standard.Mbr;
+import io.holdfast.standard.NodeAddress;
+import io.holdfast.standard.Release;
+import io.holdfast.standard.Site;
+import io.holdfast.storage.client.StoreStatus;
+import io.holdfast.transport.wire.RemoteException;
+import java.time.Instant;
+import java.time.InstantSource;
+import java.time.temporal.ChronoUnit;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.TreeMap;
+import java.util.concurrent.Callable;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ExecutionException;
+import java.util.concurrent.ExecutorService;
+import java.util.concurrent.Executors;
+import java.util.concurrent.Future;
+import java.util.concurrent.TimeUnit;
+import java.util.function.BooleanSupplier;
+import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
+
+/** Builds the cluster's status as this node sees it. Asks stores and catalogs at once, bounded in time. */
+public final class StatusService {
+    private static final long ASK_MILLIS = 2_000;
+
+    private final String self;
+    private final Site site;
+    private final ClusterLog log;
+    private final PeerMonitor watch;
+    private final PeerClients peers;
+    private final DrProtectionMarker marker;
+    private final StoreReplication shipping;
+    private final WriteAckWaiter acks;
+    private final Supplier<Mbr> mbr;
+    private final HealthCollector collector;
+    private final InstantSource clock;
+    private final ExecutorService asking = Executors.newVirtualThreadPerTaskExecutor();
+    private @Nullable SiteController controller;
+
+    public StatusService(
+            String self,
+            Site site,
+            ClusterLog log,
+            PeerMonitor watch,
+            PeerClients peers,
+            DrProtectionMarker marker,
+            StoreReplication shipping,
+            WriteAckWaiter acks,
+            Supplier<Mbr> mbr,
+            HealthCollector collector,
+            InstantSource clock) {
+        this.self = self;
+        this.site = site;
+        this.log = log;
+        this.watch = watch;
+        this.peers = peers;
+        this.marker = marker;
+        this.shipping = shipping;
+        this.acks = acks;
+        this.mbr = mbr;
+        this.collector = collector;
+        this.clock = clock;
+    }
+
+    public void bind(SiteController newController) {
+        controller = newController;
+    }
+
+    private SiteController controller() {
+        SiteController bound = controller;
+        if (bound == null) {
+            throw new IllegalStateException("not bound to its controller");
+        }
+        return bound;
+    }
+
+    /** Where catalogs are read while this node answers by itself. */
+    Site siteToRead(StateQueries lookup) {
+        SiteController c = controller();
+        return c.state().mayCommand() ? lookup.state().epoch().site() : site;
+    }
+
+    // ---------------------------------------------------------------- status
+
+    StatusView status() {
+        StateQueries before = StateQueries.in(log.state());
+        var stores = CompletableFuture.supplyAsync(() -> stores(before), asking);
+        var catalogs = CompletableFuture.supplyAsync(() -> catalogs(before), asking);
+        watch.round();
+        // The rest is told as of the moment when these have answered.
+        CompletableFuture.allOf(stores, catalogs).join();
+        ClusterState state = log.state();
+        StateQueries lookup = StateQueries.in(state);
+        SiteController c = controller();
+        // In this order: a role that comes meanwhile must not be shown with the epoch before it.
+        String role = c.role();
+        Epoch epoch = c.epoch();
+        Site active = epoch.site();
+        Mbr record = mbr.get();
+        List<JobRecord> unprotected = state.unprotectedPieces().stream().toList();
+        Optional<NodeAddress> leader = leader(record);
+        ReplicationStatus repl = state.repl();
+        RpoAtRisk atRisk = c.serves() ? acks.settled() : null;
+        return new StatusView(
+                collector.needs(),
+                record.cluster(),
+                record.name(),
+                record.profile(),
+                self,
+                site.word(),
+                role,
+                active == Site.DR ? "DR" : "NORMAL",
+                epoch.toString(),
+                active.word(),
+                log.lineage(),
+                leader.map(NodeAddress::id).orElse(null),
+                replication(record, state),
+                repl.sinceMicros() == 0 ? null : Moment.of(repl.sinceMicros()),
+                watch.lastContactMicros().map(Moment::of).orElse(null),
+                state.ackPolicy().word(),
+                state.ackPolicy() == state.bindingPolicy(),
+                level(atRisk),
+                atRisk == null || isNothing(atRisk) ? null : atRisk,
+                rpoSeconds(state, unprotected),
+                log.appliedIndex(),
+                log.protectedIndex(),
+                members(record, leader),
+                stores.join(),
+                catalogs.join(),
+                clients(lookup, active),
+                state.openJobs().size(),
+                unprotected.size(),
+                record.nodes(Site.WITNESS).isEmpty() ? null : state.autoFailover() ? "on" : "off",
+                record.nodes(Site.WITNESS).isEmpty() ? null : state.autoFailoverRequires().word(),
+                notes(state),
+                collector.alarms().stream().map(StatusService::alarm).toList());
+    }
+
+    private static StatusView.Alarm alarm(SecurityAlarmLog.Alarm alarm) {
+        return new StatusView.Alarm(
+                alarm.subject(),
+                alarm.kind(),
+                alarm.count(),
+                Moment.of(ChronoUnit.MICROS.between(Instant.EPOCH, alarm.last())),
+                alarm.message());
+    }
+
+    private String replication(Mbr record, ClusterState state) {
+        if (record.nodes(PeerMonitor.across(site)).isEmpty()) {
+            return "NONE";
+        }
+        return state.repl().mode().name();
+    }
+
+    private static @Nullable Level level(@Nullable RpoAtRisk atRisk) {
+        return atRisk == null ? null : isNothing(atRisk) ? Level.PROTECTED : Level.UNPROTECTED;
+    }
+
+    private static boolean isNothing(RpoAtRisk atRisk) {
+        return atRisk.changes() == 0 && atRisk.bytes() == 0;
+    }
+
+    private double rpoSeconds(ClusterState state, List<JobRecord> unprotected) {
+        long now = ChronoUnit.MICROS.between(Instant.EPOCH, clock.instant());
+        long oldest = unprotected.stream().mapToLong(JobRecord::endedMicros).min().orElse(now);
+        boolean behind = log.leads() && log.protectedIndex() < log.appliedIndex();
+        if (behind && state.repl().mode() != ReplicationStatus.Mode.SYNC) {
+            oldest = Math.min(oldest, Math.max(1, state.repl().sinceMicros()));
+        }
+        Site active = controller().epoch().site();
+        if (active != site && !controller().serves()) {
+            // What it has done since may never have come here.
+            oldest = Math.min(oldest, watch.silentSince(active).orElse(oldest));
+        }
+        return Math.max(0, (now - oldest) / 1e6);
+    }
+
+    private Optional<NodeAddress> leader(Mbr record) {
+        return (log.leads() ? Optional.of(self) : controller().activeLeader())
+                .flatMap(record::node);
+    }
+
+    private List<StatusView.Member> members(Mbr record, Optional<NodeAddress> leader) {
+        List<StatusView.Member> members = new ArrayList<>();
+        SiteController c = controller();
+        record.node(self)
+                .ifPresent(n ->
+                        members.add(
+                                member(
+                                        n,
+                                        site,
+                                        true,
+                                        c.role(),
+                                        leader.filter(l -> l.id().equals(self)).isPresent(),
+                                        c.epoch().toString(),
+                                        log.appliedIndex(),
+                                        nowMoment(),
+                                        Release.CURRENT.toString())));
+        for (PeerMonitor.PeerStatus seen : watch.all()) {
+            Optional<NodeDescription> d = seen.description();
+            members.add(
+                    member(
+                            seen.node(),
+                            record.siteOf(seen.node().id()).orElse(site),
+                            seen.reachable(),
+                            seen.reachable()
+                                    ? d.map(NodeDescription::state).orElse("UNKNOWN")
+                                    : "UNKNOWN",
+                            leader.filter(l -> l.id().equals(seen.node().id())).isPresent(),
+                            d.flatMap(NodeDescription::promise).map(Epoch::toString).orElse(null),
+                            d.map(NodeDescription::appliedIndex).orElse(-1L),
+                            seen.atMicros() == 0 ? null : Moment.of(seen.atMicros()),
+                            d.map(NodeDescription::version).orElse(null)));
+        }
+        return members;
+    }
+
+    private Moment nowMoment() {
+        return Moment.of(ChronoUnit.MICROS.between(Instant.EPOCH, clock.instant()));
+    }
+
+    private static StatusView.Member member(
+            NodeAddress node,
+            Site site,
+            boolean reachable,
+            String role,
+            boolean leader,
+            @Nullable String epoch,
+            long applied,
+            @Nullable Moment contact,
+            @Nullable String version) {
+        return new StatusView.Member(
+                node.id(),
+                site.word(),
+                node.rest().toString(),
+                reachable,
+                node.isStorageNode() && role.equals("STANDBY") ? "STORAGE" : role,
+                leader,
+                epoch,
+                applied,
+                contact,
+                version);
+    }
+
+    /** The keys are what is said of those who do not answer in time: they must not drop out of sight. */
+    private <T> List<T> ask(List<Map.Entry<T, Callable<T>>> questions) {
+        List<T> answers = new ArrayList<>();
+        try {
+            for (Future<T> answer :
+                    asking.invokeAll(
+                            questions.stream().map(Map.Entry::getValue).toList(),
+                            ASK_MILLIS,
+                            TimeUnit.MILLISECONDS)) {
+                answers.add(
+                        answer.isCancelled()
+                                ? questions.get(answers.size()).getKey()
+                                : answer.get());
+            }
+        } catch (InterruptedException e) {
+            Thread.currentThread().interrupt();
+        } catch (ExecutionException e) {
+            throw new IllegalStateException("asking stores and catalogs failed", e);
+        }
+        return answers;
+    }
+
+    /** A line for each storage and catalog that this site would dial if it were active, and that does not answer. */
+    List<String> deadHere() {
+        StateQueries lookup = StateQueries.in(log.state());
+        Map<String, BooleanSupplier> answers = new TreeMap<>();
+        for (Endpoint at :
+                PeerClients.at(
+                        lookup,
+                        lookup.devices().stream().map(DeviceResource::storage).toList(),
+                        site)) {
+            answers.put(
+                    "storage " + at,
+                    () ->
+                            PoolQueries.stores(lookup.state(), at).stream()
+                                    .anyMatch(one -> store(site, one).reachable()));
+        }
+        for (Endpoint at : PeerClients.at(lookup, lookup.catalogAddresses(), site)) {
+            answers.put("catalog " + at, () -> catalog("", site, at).reachable());
+        }
+        List<Map.Entry<String, Callable<String>>> questions = new ArrayList<>();
+        answers.forEach((who, asked) ->
+                questions.add(Map.entry("", () -> asked.getAsBoolean() ? who : "")));
+        List<String> alive = ask(questions);
+        return answers.keySet().stream()
+                .filter(who -> !alive.contains(who))
+                .map(who ->
+                        who
+                                + " of site "
+                                + site.word()
+                                + " DOES NOT ANSWER: no backup or restore that needs it would work. Start it, or correct its address; see: holdfast replication list")
+                .toList();
+    }
+
+    /** The stores of both sites, each once; asks them. One that is silent for two seconds is not reachable. */
+    public List<StatusView.Store> stores() {
+        return stores(StateQueries.in(log.state()));
+    }
+
+    private static StatusView.Store silent(Site where, Endpoint at) {
+        return new StatusView.Store(where.word(), at.toString(), false, -1, -1, -1);
+    }
+
+    private List<StatusView.Store> stores(StateQueries lookup) {
+        List<Map.Entry<StatusView.Store, Callable<StatusView.Store>>> questions = new ArrayList<>();
+        List<Endpoint> storages = lookup.devices().stream().map(DeviceResource::storage).toList();
+        for (Site where : List.of(Site.LOCAL, Site.DR)) {
+            for (Endpoint name : PeerClients.at(lookup, storages, where)) {
+                for (Endpoint at : PoolQueries.stores(lookup.state(), name)) {
+                    questions.add(Map.entry(silent(where, at), () -> store(where, at)));
+                }
+            }
+        }
+        return ask(questions);
+    }
+
+    private StatusView.Store store(Site where, Endpoint endpoint) {
+        try {
+            StoreStatus s = peers.store(endpoint).status();
+            return new StatusView.Store(
+                    where.word(),
+                    endpoint.toString(),
+                    true,
+                    s.frameBytes(),
+                    s.frames(),
+                    s.freeBytes());
+        } catch (RemoteException e) {
+            return silent(where, endpoint);
+        }
+    }
+
+    private List<StatusView.CatalogState> catalogs(StateQueries lookup) {
+        List<Map.Entry<StatusView.CatalogState, Callable<StatusView.CatalogState>>> questions =
+                new ArrayList<>();
+        for (CatalogResource catalog : lookup.catalogs()) {
+            for (Site where : List.of(Site.LOCAL, Site.DR)) {
+                lookup.at(catalog.address(), where)
+                        .ifPresent(endpoint ->
+                                questions.add(
+                                        Map.entry(
+                                                silent(catalog.name(), where, endpoint),
+                                                () -> catalog(catalog.name(), where, endpoint))));
+            }
+        }
+        return ask(questions);
+    }
+
+    private StatusView.CatalogState catalog(String name, Site where, Endpoint endpoint) {
+        try {
+            CatalogStatus s = peers.catalog(endpoint).status();
+            return new StatusView.CatalogState(
+                    name, where.word(), endpoint.toString(), true, s.pieces());
+        } catch (RemoteException e) {
+            return silent(name, where, endpoint);
+        }
+    }
+
+    private static StatusView.CatalogState silent(String name, Site where, Endpoint endpoint) {
+        return new StatusView.CatalogState(name, where.word(), endpoint.toString(), false, -1);
+    }
+
+    private static List<StatusView.ClientState> clients(StateQueries lookup, Site active) {
+        List<StatusView.ClientState> clients = new ArrayList<>();
+        for (StateQueries.Client client : lookup.clients()) {
+            Optional<String> why = StateQueries.unbacked(client.view(), active);
+            clients.add(
+                    new StatusView.ClientState(
+                            client.id(),
+                            client.view().name(),
+                            client.view().critical() ? "critical" : "non-critical",
+                            client.view().retired()
+                                    ? "RETIRED"
+                                    : why.isPresent() ? "SUSPENDED" : "ACTIVE",
+                            why.orElse(null),
+                            lookup.at(client.view().address(), active)
+                                    .map(Endpoint::toString)
+                                    .orElse(null)));
+        }
+        return clients;
+    }
+
+    /** What needs nobody, and is not as on every day. */
+    private static List<String> notes(ClusterState state) {
+        List<String> notes = new ArrayList<>();
+        if (state.hasOneSite()) {
+            notes.add(
+                    "UNPROTECTED: this cluster has one site, and its backups are lost with it. Next: holdfast site add dr --host HOST");
+        }
+        state.abandoned()
+                .ifPresent(a ->
+                        notes.add(
+                                "Site "
+                                        + a.site().word()
+                                        + " is abandoned since "
+                                        + Moment.of(a.timeMicros()).iso()
+                                        + ": once that can be taken back no more (undeleteSeconds"
+                                        + " in node.yml), expired data goes without waiting for"
+                                        + " it"));
+        PoolQueries.of(state).stream()
+                .filter(pool -> !pool.state().equals("steady"))
+                .forEach(pool ->
+                        notes.add(
+                                "The pool at "
+                                        + pool.storage()
+                                        + " is "
+                                        + pool.state()
+                                        + ", to have "
+                                        + String.join(", ", pool.goal().nodes())
+                                        + " as members; see: holdfast storage pool"));
+        notes.addAll(JobDrainPlanner.sentences(StateQueries.in(state)));
+        return notes;
+    }
+
+    // ---------------------------------------------------------------- health
+
+    HealthView health() {
+        SiteController c = controller();
+        Map<String, String> checks = new TreeMap<>();
+        checks.put("raft", log.state().isSeeded() ? "ok" : "no lineage is open or seeded yet");
+        checks.put("site", c.problem().isEmpty() ? "ok" : c.problem());
+        checks.put("shipping", shipping.text());
+        boolean writable = c.serves() && log.state().isSeeded();
+        return new HealthView(
+                "UP",
+                self,
+                site.word(),
+                c.role(),
+                c.epoch().toString(),
+                writable,
+                checks,
+                mbr.get().revision() > 1 ? SitesView.of(mbr.get()) : null);
+    }
+
+    // ---------------------------------------------------------------- reconcile
+
+    /** What became of the other site's return, as the active leader knows it. */
+    ReconcileView reconcile() {
+        ClusterState state = log.state();
+        ShipStatus.CatchUp catchUp = shipping.at(site, watch).catchUp();
+        return ReturnedSiteViews.forced(state)
+                .map(change ->
+                        ReturnedSiteViews.view(
+                                state,
+                                change,
+                                stage(state, change.epoch().site().peer(), catchUp),
+                                marker::isShown,
+                                catchUp))
+                .orElse(ReconcileView.NONE);
+    }
+
+    private String stage(ClusterState state, Site returned, ShipStatus.CatchUp catchUp) {
+        if (state.epoch().site() == returned) {
+            return "DONE";
+        }
+        List<String> roles =
+                watch.of(returned).stream()
+                        .filter(PeerMonitor.PeerStatus::reachable)
+                        .flatMap(s -> s.description().stream())
+                        .map(NodeDescription::state)
+                        .toList();
+        if (roles.isEmpty()) {
+            return "WAITING";
+        }
+        if (!roles.stream().allMatch("STANDBY"::equals)) {
+            return "RECONCILING";
+        }
+        return state.repl().mode() == ReplicationStatus.Mode.SYNC
+                        && catchUp.done()
+                        && marker.allShown(state)
+                ? "DONE"
+                : "CATCHUP";
+    }
+
+    /** The other nodes that answered when they were asked last. */
+    List<NodeAddress> reachable() {
+        return watch.all().stream()
+                .filter(PeerMonitor.PeerStatus::reachable)
+                .map(PeerMonitor.PeerStatus::node)
+                .toList();
+    }
+
+    public void close() {
+        asking.shutdownNow();
+    }
+}

@@ -1,0 +1,194 @@
+package io.holdfast.node.service;
+
+import io.holdfast.catalog.CatalogRow;
+import io.holdfast.chunk.ChunkId;
+import io.holdfast.chunk.gc.StoreVerifier;
+import io.holdfast.node.api.Requests;
+import io.holdfast.node.api.VerificationView;
+import io.holdfast.node.state.ClusterLog;
+import io.holdfast.node.state.PeerClients;
+import io.holdfast.node.state.PoolQueries;
+import io.holdfast.node.state.StateQueries;
+import io.holdfast.node.stores.StoreGcClients;
+import io.holdfast.node.stores.StoreGcClients.Store;
+import io.holdfast.node.stores.StoreRepairService;
+import io.holdfast.node.view.ApiViews;
+import io.holdfast.replication.state.ClusterState;
+import io.holdfast.replication.state.JobRecord;
+import io.holdfast.standard.Endpoint;
+import io.holdfast.standard.Identifier;
+import io.holdfast.standard.Site;
+import io.holdfast.storage.service.GcService;
+import io.holdfast.transport.wire.RemoteException;
+import io.holdfast.transport.wire.WireCodec;
+import java.util.ArrayList;
+import java.util.BitSet;
+import java.util.HashMap;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+import java.util.UUID;
+import java.util.concurrent.ExecutionException;
+import java.util.concurrent.ExecutorService;
+import java.util.concurrent.Executors;
+import java.util.concurrent.Future;
+
+/**
+ * Verifies the stores of both sites at an operator's request. Keeps nothing: each
+ * store knows by the run's id how far it is, so that another leader can go on asking.
+ */
+final class StoreVerifyService {
+    private final ClusterLog log;
+    private final PeerClients peers;
+
+    StoreVerifyService(ClusterLog log, PeerClients peers) {
+        this.log = log;
+        this.peers = peers;
+    }
+
+    /** Whole stores. */
+    VerificationView verify(Requests.Verify request) {
+        return ask(request, StoreGcClients.stores(StateQueries.in(log.state())), List.of());
+    }
+
+    /** One piece, at every store that should have it. */
+    VerificationView verify(Requests.Verify request, CatalogRow row) {
+        StateQueries lookup = StateQueries.in(log.state());
+        Set<Endpoint> at = new HashSet<>();
+        for (Site site : List.of(Site.LOCAL, Site.DR)) {
+            if (shouldHave(lookup.state(), row, site)) {
+                PeerClients.storageAt(lookup, Identifier.parse(row.record().location()), site)
+                        .ifPresent(at::add);
+            }
+        }
+        List<Store> stores =
+                StoreGcClients.stores(lookup).stream()
+                        .filter(s -> at.contains(s.name()))
+                        .filter(s -> !PoolQueries.isLeaving(lookup.state(), s.endpoint()))
+                        .toList();
+        return ask(request, stores, List.of(row.header()));
+    }
+
+    /** Until a piece is protected, only the site that made it need have it. */
+    private static boolean shouldHave(ClusterState state, CatalogRow row, Site site) {
+        boolean expired =
+                state.expiries().stream()
+                        .anyMatch(e -> e.header().equals(row.header()) && e.isAt(site));
+        Optional<JobRecord> unprotected =
+                state.jobs().stream()
+                        .filter(j -> j.pieceHeader().equals(Optional.of(row.header())))
+                        .filter(JobRecord::isUnprotectedPiece)
+                        .findFirst();
+        return !expired && unprotected.map(j -> j.epoch().site() == site).orElse(true);
+    }
+
+    private VerificationView ask(Requests.Verify request, List<Store> stores, List<ChunkId> ids) {
+        List<VerificationView.Store> views = new ArrayList<>();
+        try (ExecutorService threads = Executors.newVirtualThreadPerTaskExecutor()) {
+            List<Future<VerificationView.Store>> answers = new ArrayList<>();
+            stores.forEach(s -> answers.add(threads.submit(() -> ask(request, s, ids))));
+            for (Future<VerificationView.Store> answer : answers) {
+                views.add(answer.get());
+            }
+        } catch (InterruptedException e) {
+            Thread.currentThread().interrupt();
+        } catch (ExecutionException e) {
+            throw new IllegalStateException("asking the stores failed", e);
+        }
+        return new VerificationView(views);
+    }
+
+    private VerificationView.Store ask(Requests.Verify request, Store store, List<ChunkId> ids) {
+        String site = store.site().word();
+        String endpoint = store.endpoint().toString();
+        try {
+            StoreVerifier.Progress now =
+                    peers.collector(store.endpoint()).verify(request.run(), ids, request.heal());
+            VerificationView.Store read =
+                    new VerificationView.Store(
+                            site,
+                            endpoint,
+                            now.ended(),
+                            now.frames(),
+                            now.bytes(),
+                            now.allBytes(),
+                            now.found(),
+                            now.left(),
+                            pieces(now.pieces()),
+                            now.problem().isEmpty() ? null : now.problem());
+            return ids.isEmpty() && read.whole() ? lacking(read, countLacking(store)) : read;
+        } catch (RemoteException e) {
+            return new VerificationView.Store(
+                    site,
+                    endpoint,
+                    false,
+                    0,
+                    0,
+                    0,
+                    0,
+                    0,
+                    List.of(),
+                    String.valueOf(e.getMessage()));
+        }
+    }
+
+    /**
+     * How many pieces a store lacks by the leader's record. The store has judged by its own node's, which
+     * is behind after a start.
+     */
+    private int countLacking(Store store) throws RemoteException {
+        List<ChunkId> proven =
+                StoreRepairService.proven(log.state(), store.endpoint(), store.site()).stream()
+                        .flatMap(Set::stream)
+                        .limit(GcService.MAX_IDS)
+                        .toList();
+        BitSet held = WireCodec.bits(peers.collector(store.endpoint()).status(proven).getHeld());
+        return proven.size() - held.cardinality();
+    }
+
+    /** A store that lacks pieces has not ended: they may be on their way, and it is asked again. */
+    static VerificationView.Store lacking(VerificationView.Store read, int pieces) {
+        if (pieces == 0) {
+            return read;
+        }
+        return new VerificationView.Store(
+                read.site(),
+                read.endpoint(),
+                false,
+                read.chunks(),
+                read.bytes(),
+                read.allBytes(),
+                read.found(),
+                read.left(),
+                read.pieces(),
+                "lacks " + pieces + " of the pieces that the record proves to be there");
+    }
+
+    private List<VerificationView.Piece> pieces(List<ChunkId> headers) {
+        return headers.isEmpty() ? List.of() : named(StateQueries.in(log.state()), headers);
+    }
+
+    /**
+     * Whose pieces these are. A job that has made a piece comes before one that ended early: what that one had
+     * sent is only its agent's word.
+     */
+    static List<VerificationView.Piece> named(StateQueries lookup, List<ChunkId> headers) {
+        Map<ChunkId, VerificationView.Piece> known = new HashMap<>();
+        for (JobRecord job : lookup.state().jobs()) {
+            job.pieceHeader()
+                    .ifPresent(id ->
+                            known.merge(
+                                    id,
+                                    piece(lookup, job),
+                                    (before, now) -> job.row().isPresent() ? now : before));
+        }
+        return headers.stream().filter(known::containsKey).map(known::get).toList();
+    }
+
+    private static VerificationView.Piece piece(StateQueries lookup, JobRecord job) {
+        UUID piece = job.row().map(r -> r.piece()).orElse(job.id());
+        return new VerificationView.Piece(piece, ApiViews.clientName(lookup.state(), job.client()));
+    }
+}

@@ -1,0 +1,130 @@
+package io.holdfast.node.audit;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.holdfast.node.api.ApiException;
+import io.holdfast.node.api.Origin;
+import io.holdfast.node.api.Requests;
+import io.holdfast.node.api.ResourceView;
+import io.holdfast.replication.state.ClusterState;
+import io.holdfast.replication.state.StateCommand;
+import io.holdfast.standard.Deed;
+import io.holdfast.standard.FormatException;
+import java.net.InetSocketAddress;
+import java.nio.file.Path;
+import java.util.List;
+import java.util.Map;
+import java.util.UUID;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+
+class AuditDescriptionsTest {
+    private static final UUID ID = new UUID(1, 2);
+
+    private static ResourceView alert(String severity, String secret) {
+        return new ResourceView(
+                ID,
+                -1,
+                "",
+                "",
+                "chat",
+                "alert",
+                Map.of("via", "slack", "severity", severity),
+                null,
+                Map.of("secret.l1", secret, "note.x", "SECRET"));
+    }
+
+    private static Deed of(String method, Object request) {
+        return AuditDescriptions.together(
+                AuditDescriptions.asked("ada", method, request, ClusterState.empty()));
+    }
+
+    @Test
+    void aChangeSaysWhatWasAndIs(@TempDir Path temp) {
+        MemoryCluster cluster = new MemoryCluster(temp);
+        cluster.apply(
+                cluster.state.epoch(),
+                new StateCommand.PutResource(alert("warning", "SECRET").toResource(), 0));
+        assertThat(
+                        AuditDescriptions.asked(
+                                "ada",
+                                "change",
+                                new Requests.Changes(
+                                        List.of(alert("critical", "SECRET2")), List.of(ID)),
+                                cluster.state))
+                .containsExactly(
+                        new Deed(
+                                "ada",
+                                "change alert",
+                                "chat",
+                                Deed.Result.DONE,
+                                "severity: warning -> critical; changed, and not shown: secret.l1"),
+                        new Deed("ada", "remove alert", "chat", Deed.Result.DONE, ""));
+    }
+
+    /** A call that nobody has told the audit log about. */
+    public record NewWish(String name, String password, String operator) {}
+
+    @Test
+    void noSecretAndNoClaimedNameIsTold() {
+        Deed wish = of("makeWish", new NewWish("bob", "SECRET", "SECRET"));
+        assertThat(wish).isEqualTo(new Deed("ada", "make wish", "bob", Deed.Result.DONE, ""));
+        FormatException malformed = new FormatException("key", "SECRET", 0, "base64");
+        Deed restore =
+                of(
+                        "startRestore",
+                        new Requests.Restore(
+                                ID,
+                                "db2",
+                                "/tmp/x",
+                                "SECRET",
+                                List.of("SECRET"),
+                                "always",
+                                true,
+                                false,
+                                null,
+                                "SECRET"));
+        assertThat(restore.detail())
+                .isEqualTo(
+                        "piece: "
+                                + ID
+                                + "; target path: /tmp/x; chosen paths only; overwrite: always; dry run; another client's piece, by a grant");
+        assertThat(
+                        List.of(
+                                        of("putResource", alert("warning", "SECRET")),
+                                        of(
+                                                "putResource",
+                                                new ResourceView(
+                                                        ID,
+                                                        0,
+                                                        "",
+                                                        "",
+                                                        "k",
+                                                        "domain-key",
+                                                        Map.of("slot.secret", "SECRET"),
+                                                        null,
+                                                        Map.of())),
+                                        AuditDescriptions.thrown(wish, malformed),
+                                        AuditDescriptions.thrown(
+                                                wish, new IllegalStateException("SECRET")),
+                                        AuditDescriptions.thrown(
+                                                wish,
+                                                new ApiException(
+                                                        ApiException.Kind.USAGE,
+                                                        malformed.getMessage()
+                                                                + "SECRET".repeat(10),
+                                                        "")))
+                                .toString())
+                .doesNotContain("SECRET");
+    }
+
+    @Test
+    void onlyAddressesAreTakenFromWhatIsSaid() {
+        assertThat(
+                        Origin.of(
+                                        new InetSocketAddress("127.0.0.1", 1),
+                                        "1.1.1.1 2.2.2.2 <b> ::3 4.4.4.4")
+                                .onward())
+                .isEqualTo("2.2.2.2 ::3 4.4.4.4 127.0.0.1");
+    }
+}

@@ -1,0 +1,17 @@
+package io.holdfast.node.service;
+
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import java.util.List;
+import org.junit.jupiter.api.Test;
+
+class DatabaseSourceCheckTest {
+    @Test
+    void onlyANewSourceIsRefused() {
+        List<String> sources = List.of("/srv", "mariadb://r&d", "mysql://host/shop");
+
+        assertThatThrownBy(() -> DatabaseSourceCheck.require("db1", sources, List.of()))
+                .hasMessageContaining("mysql://host/shop");
+        DatabaseSourceCheck.require("db1", sources, List.of("mysql://host/shop"));
+    }
+}

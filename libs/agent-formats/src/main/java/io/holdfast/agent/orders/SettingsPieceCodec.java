@@ -1,0 +1,225 @@
+package io.holdfast.agent.orders;
+
+import com.google.protobuf.ByteString;
+import com.google.protobuf.DiscardUnknownFieldsParser;
+import io.holdfast.agent.piece.PieceKey;
+import io.holdfast.agent.proto.v1.Setting;
+import io.holdfast.agent.proto.v1.SettingsDocument;
+import io.holdfast.agent.proto.v1.SettingsPiece;
+import io.holdfast.chunk.ChunkId;
+import io.holdfast.chunk.ChunkSealer;
+import io.holdfast.chunk.ClientKeys;
+import io.holdfast.chunk.FileAttributes;
+import io.holdfast.chunk.Frame;
+import io.holdfast.chunk.FrameDecoder;
+import io.holdfast.chunk.FrameKind;
+import io.holdfast.chunk.ManifestEntry;
+import io.holdfast.chunk.ManifestReader;
+import io.holdfast.chunk.ManifestWriter;
+import io.holdfast.chunk.PieceHeader;
+import io.holdfast.chunk.Reference;
+import io.holdfast.chunk.StoreException;
+import io.holdfast.chunk.Timestamp;
+import io.holdfast.chunk.WrongKey;
+import io.holdfast.standard.CatalogRecord;
+import io.holdfast.standard.Chunking;
+import io.holdfast.standard.Identifier;
+import io.holdfast.standard.TagRule;
+import java.io.IOException;
+import java.io.UncheckedIOException;
+import java.security.SecureRandom;
+import java.util.Collections;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.TreeMap;
+import java.util.UUID;
+
+/**
+ * A device's settings as a data piece of three frames, made and opened in memory: a header, a root with one file, and that
+ * file's only chunk. Nothing is compressed, so a device needs no more than its TLS has. Stateless.
+ */
+public final class SettingsPieceCodec {
+    /** The first parameter of both identifiers. */
+    public static final String METHOD = "SETTINGS";
+
+    /** The location that is read. */
+    public static final String TAG = "TAG";
+
+    /** The location that is written. */
+    public static final String TAG_AND_SETTINGS = "TAG+SETTINGS";
+
+    /** The largest document: with the usual chunking, a file of this size is one chunk. */
+    public static final int MAX_BYTES = 256 << 10;
+
+    /** How many settings a document may have. */
+    public static final int MOST_SETTINGS = 4096;
+
+    /** What a frame has beside a document; and all that a root has. */
+    private static final int SLACK_BYTES = 1024;
+
+    /** What a header has beside the fields that were ordered: keys, counts and the tag. */
+    private static final int ADDED_BYTES = 4096;
+
+    private static final int SALT_BYTES = 16;
+    private static final FileAttributes PRIVATE =
+            new FileAttributes(
+                    0600, 0, 0, "", "", new Timestamp(0, 0), 0, Collections.emptySortedMap());
+
+    private SettingsPieceCodec() {}
+
+    /**
+     * Seals a tag and its settings.
+     *
+     * @param ordered what the piece must say of itself
+     * @throws IOException when the settings are too many or too large
+     */
+    public static SettingsPiece seal(
+            String tag, List<Setting> settings, CatalogRecord ordered, UUID job, ClientKeys keys)
+            throws IOException {
+        byte[] salt = new byte[SALT_BYTES];
+        new SecureRandom().nextBytes(salt);
+        byte[] document =
+                SettingsDocument.newBuilder()
+                        .setTag(tag)
+                        .setSalt(ByteString.copyFrom(salt))
+                        .addAllSettings(settings)
+                        .build()
+                        .toByteArray();
+        requireSmall(settings.size(), document.length);
+        SettingsPiece.Builder piece = SettingsPiece.newBuilder();
+        try (ChunkSealer sealer = ChunkSealer.uncompressed(keys)) {
+            ChunkSealer.Sealed data = sealer.data(document, 0, document.length);
+            ManifestWriter manifest =
+                    new ManifestWriter((plain, children) -> {
+                        ChunkSealer.Sealed node = sealer.node(plain, children);
+                        piece.setRoot(ByteString.copyFrom(node.frame()));
+                        return node.reference();
+                    });
+            Reference root =
+                    manifest.root(
+                            ManifestEntry.file(
+                                    new byte[0],
+                                    PRIVATE,
+                                    document.length,
+                                    0,
+                                    List.of(data.reference())));
+            CatalogRecord record = completed(ordered, job, root.id(), tag, document.length);
+            PieceHeader header = PieceHeader.seal(record, job, false, Chunking.DEFAULT, root, keys);
+            return piece.setHeader(ByteString.copyFrom(header.frame()))
+                    .setData(ByteString.copyFrom(data.frame()))
+                    .build();
+        }
+    }
+
+    /** Refuses settings that no document holds. */
+    public static void requireSmall(int settings, long bytes) throws IOException {
+        if (settings > MOST_SETTINGS || bytes > MAX_BYTES) {
+            throw new IOException(
+                    "there are more than %d settings, or more than %d KiB of them; back them up as files"
+                            .formatted(MOST_SETTINGS, MAX_BYTES >> 10));
+        }
+    }
+
+    private static CatalogRecord completed(
+            CatalogRecord ordered, UUID job, ChunkId root, String tag, long bytes) {
+        Map<String, String> fields = new TreeMap<>(ordered.optional());
+        fields.put("job", job.toString());
+        fields.put("files", "1");
+        fields.put("root", root.toString());
+        fields.put(TagRule.FIELD, TagRule.requireTag(tag));
+        return ordered.with(bytes, fields);
+    }
+
+    /**
+     * Holds a device to its order, as a storage holds an agent to its ticket. Needs no key. A piece that passes
+     * names no frame but its own, so it leads to nobody else's data.
+     *
+     * @param tag that the device has answered
+     * @return its header
+     * @throws StoreException.Corrupt when the piece is not the one that was ordered
+     */
+    public static PieceHeader requireOrdered(
+            SettingsPiece piece, String tag, CatalogRecord ordered, UUID job, UUID domain)
+            throws StoreException.Corrupt {
+        int most = ADDED_BYTES + 3 * ordered.toString().length();
+        if (piece.getHeader().size() > most) {
+            throw new StoreException.Corrupt("its header has more than " + most + " bytes");
+        }
+        PieceHeader header = requireWhole(piece);
+        long bytes = Math.clamp(header.record().sizeBytes(), 0, MAX_BYTES);
+        if (header.part()
+                || !header.job().equals(job)
+                || !header.domain().equals(domain)
+                || !header.record().equals(completed(ordered, job, header.root(), tag, bytes))) {
+            throw new StoreException.Corrupt("its header says something else than was ordered");
+        }
+        return header;
+    }
+
+    /** The header of a piece whose frames are small, and name each other and nothing else. */
+    private static PieceHeader requireWhole(SettingsPiece piece) throws StoreException.Corrupt {
+        if (piece.getRoot().size() > SLACK_BYTES
+                || piece.getData().size() > MAX_BYTES + SLACK_BYTES) {
+            throw new StoreException.Corrupt("it is larger than settings are");
+        }
+        PieceHeader header = PieceHeader.parse(piece.getHeader().toByteArray());
+        byte[] root = piece.getRoot().toByteArray();
+        byte[] data = piece.getData().toByteArray();
+        Frame.Header above = Frame.parse(root, 0, root.length);
+        Frame.Header below = Frame.parse(data, 0, data.length);
+        if (!header.root().equals(Frame.id(root))
+                || above.kind() != FrameKind.NODE
+                || !above.children().equals(List.of(Frame.id(data)))
+                || below.kind() != FrameKind.DATA
+                || !above.domain().equals(header.domain())
+                || !below.domain().equals(header.domain())) {
+            throw new StoreException.Corrupt("its three frames do not belong together");
+        }
+        return header;
+    }
+
+    /**
+     * Opens a piece.
+     *
+     * @throws IOException when the key does not open it, or it holds no settings of its own tag
+     */
+    public static SettingsDocument open(SettingsPiece piece, PieceKey key) throws IOException {
+        PieceHeader header = requireWhole(piece);
+        try (FrameDecoder decoder = new FrameDecoder()) {
+            byte[] root = piece.getRoot().toByteArray();
+            ManifestEntry file =
+                    new ManifestReader(node -> decoder.open(node, root)).root(key.open(header));
+            if (file.content().size() != 1) {
+                throw new StoreException.Corrupt("The piece holds no settings");
+            }
+            SettingsDocument document =
+                    document(
+                            decoder.data(file.content().getFirst(), piece.getData().toByteArray()));
+            // The header's tag chooses who gets it, and the document's is what an operator has
+            // seen.
+            if (!document.getTag().equals(header.record().optional().get(TagRule.FIELD))) {
+                throw new StoreException.Corrupt("Its settings have another tag than its header");
+            }
+            return document;
+        } catch (UncheckedIOException e) {
+            throw Objects.requireNonNull(e.getCause());
+        } catch (WrongKey e) {
+            throw new IOException("This device cannot open " + e.getMessage(), e);
+        }
+    }
+
+    /** Reads a document. @throws IOException when it is none, or too large */
+    public static SettingsDocument document(byte[] plain) throws IOException {
+        requireSmall(0, plain.length);
+        SettingsDocument document =
+                DiscardUnknownFieldsParser.wrap(SettingsDocument.parser()).parseFrom(plain);
+        requireSmall(document.getSettingsCount(), plain.length);
+        return document;
+    }
+
+    /** Whether an identifier reads or writes a device's settings. */
+    public static boolean isNamedBy(Identifier identifier) {
+        return identifier.params().indexOf(Identifier.positional(METHOD)) == 0;
+    }
+}

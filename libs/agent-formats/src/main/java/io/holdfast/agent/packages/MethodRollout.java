@@ -1,0 +1,302 @@
+package io.holdfast.agent.packages;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
+
+import io.holdfast.standard.Json;
+import io.holdfast.standard.JsonView;
+import io.holdfast.standard.Release;
+import io.holdfast.standard.Resource;
+import java.nio.ByteBuffer;
+import java.time.Instant;
+import java.util.Collection;
+import java.util.Comparator;
+import java.util.List;
+import java.util.Optional;
+import java.util.StringJoiner;
+import java.util.stream.Stream;
+
+/**
+ * The rollout of a method: its packages in the repository, and the version that each client is to have. Node and agent decide by
+ * the same rules:
+ *
+ * <table>
+ * <caption>What becomes of a client</caption>
+ * <tr><th>it has</th><th>then</th></tr>
+ * <tr><td>nothing, or a lower version than is meant for it</td><td>that version is pushed</td></tr>
+ * <tr><td>that version</td><td>nothing</td></tr>
+ * <tr><td>a higher one</td><td>nothing, unless that is withdrawn: then the lower one is pushed</td></tr>
+ * <tr><td>a withdrawn one, and none is meant for it; or a withdrawn agent</td><td>the agent removes it</td></tr>
+ * </table>
+ *
+ * @param packages none when the method is removed
+ * @param current the version for all who are not in the stage; empty: what their agent has built in, if anything
+ * @param next a higher version that some get first
+ * @param withdrawn versions that were rolled back or removed, the highest first
+ */
+public record MethodRollout(
+        String name,
+        long millis,
+        List<Item> packages,
+        Optional<Release> current,
+        Optional<Stage> next,
+        List<Release> withdrawn)
+        implements AdminStatement {
+    /** The most packages of one method. */
+    public static final int MOST_PACKAGES = 20;
+
+    private static final int MOST_WITHDRAWN = 100;
+    private static final int RANK_BITS = 53;
+
+    /** A package. No two of a version have a platform in common. */
+    public record Item(
+            Release version, String vendor, List<String> platforms, String sha256, long bytes) {}
+
+    /**
+     * The clients that get a version first.
+     *
+     * @param percent for people
+     * @param below those whose {@link #rank} is lower
+     */
+    public record Stage(Release version, int percent, long below) {}
+
+    /** Copies the lists, sorted. */
+    public MethodRollout {
+        packages = packages.stream().sorted(Comparator.comparing(Item::version)).toList();
+        withdrawn =
+                withdrawn.stream()
+                        .distinct()
+                        .sorted(Comparator.reverseOrder())
+                        .limit(MOST_WITHDRAWN)
+                        .toList();
+    }
+
+    /** That of a method of which nothing was said. */
+    public static MethodRollout none(String name) {
+        return new MethodRollout(name, 0, List.of(), Optional.empty(), Optional.empty(), List.of());
+    }
+
+    // ---------------------------------------------------------------- who gets what
+
+    /** A client's place in the queue of a method: the same clients are first for each of its versions. */
+    private long rank(String client) {
+        byte[] digest = PackageFile.sha256().digest((name + " " + client).getBytes(UTF_8));
+        return ByteBuffer.wrap(digest).getLong() >>> (Long.SIZE - RANK_BITS);
+    }
+
+    /** The version that is meant for the client of an id. */
+    public Optional<Release> versionFor(String client) {
+        return next.filter(stage -> rank(client) < stage.below())
+                .map(Stage::version)
+                .or(() -> current);
+    }
+
+    /** The package of a version that runs on a platform. */
+    public Optional<Item> item(Release version, String platform) {
+        return packages.stream()
+                .filter(item -> item.version().equals(version))
+                .filter(item -> item.platforms().contains(platform))
+                .findFirst();
+    }
+
+    /** Whether a version would take a client back that has another, though nobody has withdrawn that. */
+    public boolean isDowngrade(Release from, Release to) {
+        return from.compareTo(to) > 0 && !withdrawn.contains(from);
+    }
+
+    /**
+     * The version that a client must be sent.
+     *
+     * @param sha256 of the package that it has; empty for what is built in
+     */
+    public Optional<Release> due(String client, Optional<Release> has, String sha256) {
+        boolean listed =
+                sha256.isEmpty() || packages.stream().anyMatch(p -> p.sha256().equals(sha256));
+        return versionFor(client)
+                .filter(wanted ->
+                        has.isEmpty()
+                                || (has.get().equals(wanted)
+                                        ? !listed
+                                        : !isDowngrade(has.get(), wanted)));
+    }
+
+    /** Whether a client must remove a version that it has. A withdrawn agent goes at once: another one is always there. */
+    public boolean removes(String client, Release has) {
+        return packages.isEmpty()
+                || (withdrawn.contains(has)
+                        && (name.equals(PackageManifest.AGENT) || versionFor(client).isEmpty()));
+    }
+
+    /** The versions of its packages, the lowest first. */
+    public List<Release> versions() {
+        return packages.stream().map(Item::version).distinct().toList();
+    }
+
+    // ---------------------------------------------------------------- what operators do
+
+    /** The same, said at a time; later than this one, whatever the clock says. */
+    public MethodRollout at(Instant now) {
+        return new MethodRollout(
+                name, Math.max(millis + 1, now.toEpochMilli()), packages, current, next, withdrawn);
+    }
+
+    /** With one more package, which nobody gets yet. */
+    public MethodRollout with(Item item) {
+        return new MethodRollout(
+                name,
+                millis,
+                Stream.concat(packages.stream(), Stream.of(item)).distinct().toList(),
+                current,
+                next,
+                withdrawn);
+    }
+
+    /**
+     * With a version for a part of the clients, rounded up; with 100 for all, also those to come.
+     *
+     * @param clients the ids of those that use the method
+     */
+    public MethodRollout staged(Release version, int percent, Collection<String> clients) {
+        List<Release> rest = withdrawn.stream().filter(v -> !v.equals(version)).toList();
+        if (percent == 100) {
+            return new MethodRollout(
+                    name, millis, packages, Optional.of(version), Optional.empty(), rest);
+        }
+        long below =
+                clients.stream()
+                        .mapToLong(client -> rank(client) + 1)
+                        .sorted()
+                        .limit(Math.ceilDiv((long) clients.size() * percent, 100))
+                        .max()
+                        .orElse((1L << RANK_BITS) / 100 * percent);
+        Stage stage = new Stage(version, percent, below);
+        return new MethodRollout(name, millis, packages, current, Optional.of(stage), rest);
+    }
+
+    /** The version before the newest one that is handed out; empty when there is none. */
+    public Optional<Release> previous() {
+        return next.isPresent() || current.isEmpty()
+                ? current
+                : versions().stream()
+                        .filter(v -> v.compareTo(current.get()) < 0 && !withdrawn.contains(v))
+                        .max(Comparator.naturalOrder());
+    }
+
+    /** With a version for all, and every higher one withdrawn; without one, all are. */
+    public MethodRollout rolledBack(Optional<Release> to) {
+        Stream<Release> higher =
+                versions().stream().filter(v -> to.isEmpty() || v.compareTo(to.get()) > 0);
+        return new MethodRollout(
+                name,
+                millis,
+                packages,
+                to,
+                Optional.empty(),
+                Stream.concat(withdrawn.stream(), higher)
+                        .filter(v -> !to.equals(Optional.of(v)))
+                        .toList());
+    }
+
+    /** Without the packages of some versions, which are withdrawn. */
+    public MethodRollout without(List<Release> gone) {
+        return new MethodRollout(
+                name,
+                millis,
+                packages.stream().filter(item -> !gone.contains(item.version())).toList(),
+                current.filter(version -> !gone.contains(version)),
+                next.filter(stage -> !gone.contains(stage.version())),
+                Stream.concat(withdrawn.stream(), gone.stream()).toList());
+    }
+
+    // ---------------------------------------------------------------- as text
+
+    @Override
+    public Resource.Type type() {
+        return Resource.Type.METHOD;
+    }
+
+    /** Who gets which version, for people. */
+    public String plan() {
+        return next.map(stage ->
+                        stage.version()
+                                + " for "
+                                + stage.percent()
+                                + " % of its clients"
+                                + current.map(v -> ", " + v + " for the others").orElse(""))
+                .or(() -> current.map(v -> v + " for all"))
+                .orElse(packages.isEmpty() ? "removed" : "no version is handed out");
+    }
+
+    @Override
+    public String summary() {
+        StringJoiner all = new StringJoiner("; ").add(plan());
+        if (!withdrawn.isEmpty()) {
+            all.add("withdrawn: " + withdrawn);
+        }
+        packages.reversed()
+                .forEach(p -> all.add(p.version() + " of " + p.vendor() + " is " + p.sha256()));
+        return all.toString();
+    }
+
+    static MethodRollout of(JsonView json) {
+        json.requireOnly(List.of("method", "millis", "packages", "current", "next", "withdrawn"));
+        return new MethodRollout(
+                PackageManifest.name(json.get("method")),
+                json.longValue("millis"),
+                json.list("packages").stream().map(MethodRollout::item).toList(),
+                json.optional("current").map(PackageManifest::version),
+                json.optional("next").map(MethodRollout::stage),
+                json.list("withdrawn").stream().map(PackageManifest::version).toList());
+    }
+
+    private static Item item(JsonView json) {
+        json.requireOnly(List.of("version", "vendor", "platforms", "sha256", "bytes"));
+        return new Item(
+                PackageManifest.version(json.get("version")),
+                PackageManifest.name(json.get("vendor")),
+                json.list("platforms").stream().map(PackageManifest::name).toList(),
+                PackageManifest.matching(json.get("sha256"), PackageFolder.DIGEST, "64 hex digits"),
+                json.longValue("bytes"));
+    }
+
+    private static Stage stage(JsonView json) {
+        json.requireOnly(List.of("version", "percent", "below"));
+        return new Stage(
+                PackageManifest.version(json.get("version")),
+                json.intValue("percent"),
+                json.longValue("below"));
+    }
+
+    @Override
+    public Json json() {
+        Json.Builder json =
+                Json.object()
+                        .put("method", name)
+                        .put("millis", millis)
+                        .put(
+                                "packages",
+                                Json.array(packages.stream().map(MethodRollout::json).toList()))
+                        .put("current", current.map(Release::toString))
+                        .put(
+                                "withdrawn",
+                                Json.strings(withdrawn.stream().map(Release::toString).toList()));
+        next.ifPresent(stage ->
+                json.put(
+                        "next",
+                        Json.object()
+                                .put("version", stage.version().toString())
+                                .put("percent", stage.percent())
+                                .put("below", stage.below())
+                                .build()));
+        return json.build();
+    }
+
+    private static Json json(Item item) {
+        return Json.object()
+                .put("version", item.version().toString())
+                .put("vendor", item.vendor())
+                .put("platforms", Json.strings(item.platforms()))
+                .put("sha256", item.sha256())
+                .put("bytes", item.bytes())
+                .build();
+    }
+}

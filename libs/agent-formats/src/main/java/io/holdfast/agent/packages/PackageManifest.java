@@ -1,0 +1,277 @@
+package io.holdfast.agent.packages;
+
+import io.holdfast.agent.method.Parameters;
+import io.holdfast.common.LogSanitizer;
+import io.holdfast.standard.Json;
+import io.holdfast.standard.JsonView;
+import io.holdfast.standard.Letters;
+import io.holdfast.standard.Release;
+import io.holdfast.standard.TimeSpan;
+import java.time.Duration;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.StringJoiner;
+import java.util.regex.Pattern;
+import java.util.stream.Stream;
+
+/**
+ * The manifest of a package, in its file {@link #FILE}. Pure.
+ *
+ * @param name of the method, as sources and identifiers have it; {@value #AGENT} for the agent itself
+ * @param vendor whose key signs the package
+ * @param platforms as in {@code linux-x64}
+ * @param backup the parameters of a backup
+ * @param restore those of a restore
+ */
+public record PackageManifest(
+        String name,
+        Release version,
+        String vendor,
+        String description,
+        List<String> platforms,
+        Parameters backup,
+        Parameters restore,
+        Code code) {
+    /** Its name in a package. */
+    public static final String FILE = "method.json";
+
+    /** The name of the package that is a whole agent. */
+    public static final String AGENT = "agent";
+
+    /** The name of the package that is a part of the agent. */
+    private static final String FILES = "files";
+
+    /** As the first word of a program: the agent's own Java runtime. */
+    public static final String JAVA = "java";
+
+    static final int MAX_BYTES = 32 << 10;
+    private static final Pattern NAME = Pattern.compile("[a-z][a-z0-9-]{0,31}");
+    private static final Set<String> COMMON =
+            Set.of("name", "version", "vendor", "description", "platforms");
+
+    /** What runs. */
+    public sealed interface Code {}
+
+    /**
+     * A program that speaks the stream contract, or a {@code Streaming} class; in a sandbox.
+     *
+     * @param command a file of the package, or {@code java}; then its first arguments
+     * @param className in the jars of the package; empty for a program
+     * @param stream what the stream is called in a data piece
+     */
+    public record Confined(
+            List<String> command, String className, String stream, Access touches, Limits limits)
+            implements Code {}
+
+    /**
+     * The class of the package {@code files}. It reads and writes any file as root, so no sandbox could keep the agent's
+     * keys from it: it runs inside the agent.
+     *
+     * @param agent the release whose classes it was compiled against
+     */
+    public record PartOfAgent(String className, Release agent) implements Code {}
+
+    /** A whole agent, which takes the place of the one that runs. */
+    public record WholeAgent(List<String> command) implements Code {}
+
+    /**
+     * What a program may touch, beyond its own files and the system's programs.
+     *
+     * @param location whether the job's location is a path, which a backup may read and a restore may write
+     * @param owners whether a restore may set modes and owners
+     * @param network whether it may open sockets
+     * @param read absolute paths
+     * @param write absolute paths
+     */
+    public record Access(
+            boolean location,
+            boolean owners,
+            boolean network,
+            List<String> read,
+            List<String> write) {}
+
+    /**
+     * How much a program may take.
+     *
+     * @param memoryBytes for each of its processes
+     * @param files that each may have open
+     * @param time for one job
+     */
+    public record Limits(long memoryBytes, int files, Duration time) {}
+
+    /** The platform of this process, as manifests name it. */
+    public static String platform() {
+        String processor = System.getProperty("os.arch", "");
+        return System.getProperty("os.name", "").transform(Letters::lower).replace(" ", "")
+                + "-"
+                + Map.of("amd64", "x64", "aarch64", "arm64").getOrDefault(processor, processor);
+    }
+
+    /** Reads the file's text. @throws FormatException naming the key */
+    public static PackageManifest parse(String text) {
+        JsonView json = Json.parse(text, MAX_BYTES).view();
+        String name = name(json.get("name"));
+        List<String> platforms =
+                json.list("platforms").stream().map(PackageManifest::name).toList();
+        if (platforms.isEmpty() || platforms.size() > 10) {
+            throw json.get("platforms").refuse("1 to 10 platforms, as in linux-x64");
+        }
+        JsonView parameters = object(json, "parameters", "backup", "restore");
+        return new PackageManifest(
+                name,
+                version(json.get("version")),
+                name(json.get("vendor")),
+                LogSanitizer.of(json.optional("description").map(JsonView::string).orElse(""), 200),
+                platforms,
+                parameters(parameters, "backup"),
+                parameters(parameters, "restore"),
+                code(name, json));
+    }
+
+    private static Code code(String name, JsonView json) {
+        if (name.equals(AGENT)) {
+            requireOnly(json, "program");
+            return new WholeAgent(command(json.get("program")));
+        }
+        boolean isClass = json.has("class");
+        String className =
+                isClass ? matching(json.get("class"), "[\\w.$]{1,200}", "the name of a class") : "";
+        if (isClass && name.equals(FILES)) {
+            requireOnly(json, "class", "agent");
+            return new PartOfAgent(className, version(json.get("agent")));
+        }
+        requireOnly(
+                json, isClass ? "class" : "program", "stream", "parameters", "touches", "limits");
+        JsonView touches =
+                object(json, "touches", "location", "owners", "network", "read", "write");
+        return new Confined(
+                isClass ? List.of(JAVA) : command(json.get("program")),
+                className,
+                json.optional("stream")
+                        .map(s -> matching(s, "\\w[\\w.-]{0,63}", "a file's name"))
+                        .orElse("stream"),
+                new Access(
+                        truth(touches, "location"),
+                        truth(touches, "owners"),
+                        truth(touches, "network"),
+                        paths(touches, "read"),
+                        paths(touches, "write")),
+                limits(object(json, "limits", "memoryMiB", "files", "time")));
+    }
+
+    private static Limits limits(JsonView limits) {
+        String limit = limits.optional("time").map(JsonView::string).orElse("24h");
+        Duration time = TimeSpan.parse(limit);
+        if (!TimeSpan.isStoredForm(limit)) {
+            // A manifest is signed, so it cannot be rewritten for older agents.
+            throw limits.get("time")
+                    .refuse(TimeSpan.of(time) + ", which older agents can read too");
+        }
+        if (!time.isPositive() || time.compareTo(Duration.ofDays(30)) > 0) {
+            throw limits.get("time").refuse("a time of at most 30d");
+        }
+        return new Limits(
+                (long) number(limits, "memoryMiB", 128, 1024) << 20,
+                number(limits, "files", 64, 1024),
+                time);
+    }
+
+    private static int number(JsonView json, String key, int least, int usual) {
+        int number = json.optional(key).map(JsonView::intValue).orElse(usual);
+        if (number < least) {
+            throw json.get(key).refuse("at least " + least);
+        }
+        return number;
+    }
+
+    private static void requireOnly(JsonView json, String... more) {
+        json.requireOnly(Stream.concat(COMMON.stream(), Stream.of(more)).toList());
+    }
+
+    /** One that may be left out. */
+    private static JsonView object(JsonView json, String key, String... keys) {
+        JsonView object = json.optional(key).orElse(new JsonView(Json.object().build(), key));
+        object.requireOnly(List.of(keys));
+        return object;
+    }
+
+    private static boolean truth(JsonView json, String key) {
+        return json.optional(key).map(JsonView::bool).orElse(false);
+    }
+
+    private static Stream<JsonView> each(JsonView json, String key) {
+        return json.optional(key).stream().flatMap(list -> list.list().stream());
+    }
+
+    private static List<String> paths(JsonView json, String key) {
+        return each(json, key)
+                .map(path -> matching(path, "/[ -~]{0,1000}", "an absolute path in ASCII"))
+                .toList();
+    }
+
+    private static Parameters parameters(JsonView json, String key) {
+        List<String> all =
+                each(json, key)
+                        .map(p -> matching(p, NAME + ":?", "a word, or one that ends in ':'"))
+                        .toList();
+        return new Parameters(
+                all.stream().filter(p -> !p.endsWith(":")).toList(),
+                all.stream().filter(p -> p.endsWith(":")).map(p -> p.replace(":", "")).toList());
+    }
+
+    private static List<String> command(JsonView words) {
+        List<String> command =
+                words.list().stream().map(w -> matching(w, "[ -~]{1,1000}", "ASCII")).toList();
+        if (command.isEmpty() || !PackageFile.isPath(command.getFirst())) {
+            throw words.refuse("a file of the package, or java; then its arguments");
+        }
+        return command;
+    }
+
+    static String matching(JsonView json, String pattern, String expected) {
+        if (!json.string().matches(pattern)) {
+            throw json.refuse(expected);
+        }
+        return json.string();
+    }
+
+    /** The name of a method, a vendor or a platform. @throws FormatException when it is none */
+    public static String name(JsonView json) {
+        return matching(json, NAME.pattern(), "a name: up to 32 small letters, digits and '-'");
+    }
+
+    /** A version. @throws FormatException when it is none */
+    public static Release version(JsonView json) {
+        return Release.parse(json.string())
+                .orElseThrow(() -> json.refuse("a version, as in 1.0 or 1.0.2"));
+    }
+
+    /** What it may touch, for people. */
+    public String reach() {
+        return switch (code) {
+            case WholeAgent _ -> "everything: it is the agent";
+            case PartOfAgent _ -> "everything: it is a part of the agent";
+            case Confined(_, _, _, Access touches, _) -> {
+                StringJoiner all = new StringJoiner("; ").setEmptyValue("nothing but its stream");
+                if (touches.location()) {
+                    all.add("the job's location");
+                }
+                touches.read().forEach(path -> all.add("reads " + path));
+                touches.write().forEach(path -> all.add("writes " + path));
+                if (touches.owners()) {
+                    all.add("modes and owners, in a restore");
+                }
+                if (touches.network()) {
+                    all.add("the network and local sockets");
+                }
+                yield all.toString();
+            }
+        };
+    }
+
+    /** As in {@code tar 1.0}. */
+    public String title() {
+        return name + " " + version;
+    }
+}

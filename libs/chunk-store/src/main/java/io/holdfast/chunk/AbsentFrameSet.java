@@ -1,0 +1,114 @@
+package io.holdfast.chunk;
+
+import java.io.IOException;
+import java.nio.ByteBuffer;
+import java.nio.charset.StandardCharsets;
+import java.security.MessageDigest;
+import java.util.Arrays;
+import java.util.Comparator;
+import java.util.Map;
+import java.util.UUID;
+import java.util.WeakHashMap;
+import java.util.concurrent.Semaphore;
+import java.util.stream.LongStream;
+
+/**
+ * The frames that a walk saw referenced but not stored, each as eight bytes of a hash that no client can predict. Beyond
+ * {@value #MOST} it knows no more. Not thread-safe.
+ *
+ * <p>A client chooses its manifest, and how many sessions read it. So a process finds them for two sessions at a time (a client has one turn, so it takes one of them), and first
+ * forgets the largest of the others until half as many are left. Who needs those again finds them anew.
+ */
+final class AbsentFrameSet {
+    private static final int MOST = 8 << 20;
+    private static final Semaphore FINDING = new Semaphore(2, true);
+    private static final Map<AbsentFrameSet, long[]> KEPT = new WeakHashMap<>();
+
+    private final MessageDigest sha256 = Frame.sha256();
+    private final byte[] salt = UUID.randomUUID().toString().getBytes(StandardCharsets.US_ASCII);
+    private final ClientFrameScope.Frames frames;
+    private final FrameSet parents;
+    private final int most;
+
+    /** @param parents each of them that has children is read, when the first question comes */
+    AbsentFrameSet(ClientFrameScope.Frames frames, FrameSet parents) {
+        this(frames, parents, MOST);
+    }
+
+    AbsentFrameSet(ClientFrameScope.Frames frames, FrameSet parents, int most) {
+        this.frames = frames;
+        this.parents = parents;
+        this.most = most;
+    }
+
+    private long[] hashes() throws IOException {
+        synchronized (KEPT) {
+            long[] kept = KEPT.get(this);
+            if (kept != null) {
+                return kept;
+            }
+        }
+        FINDING.acquireUninterruptibly();
+        try {
+            makeRoom();
+            long[] hashes = find();
+            synchronized (KEPT) {
+                KEPT.put(this, hashes);
+            }
+            return hashes;
+        } finally {
+            FINDING.release();
+        }
+    }
+
+    private void makeRoom() {
+        synchronized (KEPT) {
+            long left = most / 2;
+            for (long[] kept :
+                    KEPT.values().stream()
+                            .sorted(Comparator.comparingInt(one -> one.length))
+                            .toList()) {
+                left -= kept.length;
+                if (left < 0) {
+                    KEPT.values().remove(kept);
+                }
+            }
+        }
+    }
+
+    private long[] find() throws IOException {
+        MarkQueue waiting = new MarkQueue();
+        parents.forEach(number -> {
+            if (frames.kind(number) != FrameKind.DATA) {
+                waiting.add(number);
+            }
+        });
+        LongStream.Builder found = LongStream.builder();
+        int count = 0;
+        while (!waiting.isEmpty() && count < most) {
+            try {
+                for (ChunkId child : frames.children(frames.id(waiting.next()))) {
+                    int number = frames.find(child);
+                    if (number < 0 || !parents.contains(number)) {
+                        found.add(hash(child));
+                        count++;
+                    }
+                }
+            } catch (StoreException.Corrupt | StoreException.Missing e) {
+                // Whoever reads that node is told so.
+            }
+        }
+        long[] hashes = found.build().toArray();
+        Arrays.sort(hashes);
+        return hashes;
+    }
+
+    boolean contains(ChunkId id) throws IOException {
+        return Arrays.binarySearch(hashes(), hash(id)) >= 0;
+    }
+
+    private long hash(ChunkId id) {
+        sha256.update(salt);
+        return ByteBuffer.wrap(sha256.digest(id.bytes())).getLong();
+    }
+}

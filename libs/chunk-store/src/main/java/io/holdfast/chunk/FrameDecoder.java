@@ -1,0 +1,169 @@
+package io.holdfast.chunk;
+
+import com.github.luben.zstd.ZstdDecompressCtx;
+import com.github.luben.zstd.ZstdException;
+import java.lang.ref.Cleaner;
+import java.nio.ByteBuffer;
+import java.security.GeneralSecurityException;
+import java.security.MessageDigest;
+import java.util.List;
+import javax.crypto.AEADBadTagException;
+import javax.crypto.Cipher;
+import javax.crypto.spec.GCMParameterSpec;
+import javax.crypto.spec.SecretKeySpec;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Decrypts and decompresses the frames that {@link ChunkSealer} made, given only their {@link Reference}.
+ * Verifies every byte: a frame is the one that the reference names, or is refused.
+ *
+ * <p>Not thread-safe: one per thread; the cipher and buffer in it are reused.
+ */
+public final class FrameDecoder implements AutoCloseable {
+    private static final Cleaner CLEANER = Cleaner.create();
+    private static final byte[] NONCE = new byte[Frame.NONCE_BYTES];
+
+    private final MessageDigest sha256 = Frame.sha256();
+    private final Cipher cipher = ChunkSealer.cipher();
+    private final Decompressor decompressor = new Decompressor();
+    private final Cleaner.Cleanable cleanable = CLEANER.register(this, decompressor);
+    private byte[] scratch = new byte[0];
+
+    /** An opener; it holds no secret between two calls. */
+    public FrameDecoder() {}
+
+    /**
+     * What was in a frame.
+     *
+     * @param plain in an array of its own
+     * @param children ids that a NODE refers to, in the order of its keys; of DATA empty
+     */
+    @SuppressWarnings("ArrayRecordComponent") // never compared
+    public record Opened(FrameKind kind, byte[] plain, List<ChunkId> children) {}
+
+    /**
+     * Opens a DATA or NODE frame.
+     *
+     * @throws StoreException.Corrupt when it is not the frame that the reference names, or cannot be
+     *     opened by its key
+     */
+    public Opened open(Reference reference, byte[] frame) throws StoreException.Corrupt {
+        sha256.update(frame);
+        ChunkId id = ChunkId.of(sha256.digest());
+        if (!id.equals(reference.id())) {
+            throw new StoreException.Corrupt(
+                    "Chunk " + reference.id() + " is damaged: its bytes are those of " + id);
+        }
+        Frame.Header header = Frame.parse(frame, 0, frame.length);
+        if (header.kind() == FrameKind.PIECE) {
+            throw new StoreException.Corrupt(
+                    "Cannot open " + id + ": a PIECE is not sealed; expected DATA, NODE");
+        }
+        byte[] plain = unpack(id, unseal(reference, frame, header));
+        return new Opened(header.kind(), plain, header.children());
+    }
+
+    /**
+     * Opens a chunk of a file.
+     *
+     * @throws StoreException.Corrupt as {@link #open}, and when it is no DATA
+     */
+    public byte[] data(Reference reference, byte[] frame) throws StoreException.Corrupt {
+        Opened opened = open(reference, frame);
+        if (opened.kind() != FrameKind.DATA) {
+            throw new StoreException.Corrupt(
+                    "Chunk " + reference.id() + " of a file is a " + opened.kind());
+        }
+        return opened.plain();
+    }
+
+    /** Decrypts into the scratch buffer; answers how many bytes. */
+    private int unseal(Reference reference, byte[] frame, Frame.Header header)
+            throws StoreException.Corrupt {
+        int headerBytes = header.headerBytes();
+        int bodyBytes = header.totalBytes() - headerBytes;
+        if (scratch.length < bodyBytes) {
+            scratch = new byte[Math.max(bodyBytes, Math.min(2 * scratch.length, 5 << 20))];
+        }
+        try {
+            cipher.init(
+                    Cipher.DECRYPT_MODE,
+                    new SecretKeySpec(reference.key(), "AES"),
+                    new GCMParameterSpec(ChunkSealer.TAG_BITS, NONCE));
+            cipher.updateAAD(frame, 0, headerBytes);
+            return cipher.doFinal(frame, headerBytes, bodyBytes, scratch, 0);
+        } catch (AEADBadTagException e) {
+            throw new StoreException.Corrupt(
+                    "Chunk " + reference.id() + " does not open with the key of its reference");
+        } catch (GeneralSecurityException e) {
+            throw new IllegalStateException("AES-GCM refused to open " + reference.id(), e);
+        }
+    }
+
+    private byte[] unpack(ChunkId id, int bytes) throws StoreException.Corrupt {
+        ByteBuffer in = ByteBuffer.wrap(scratch, 0, bytes);
+        byte codec = in.get();
+        int length = in.getInt();
+        int contentBytes = bytes - Frame.SEAL_PREFIX_BYTES;
+        if (length < 0
+                || length > Frame.MAX_PLAIN_BYTES
+                || codec != ChunkSealer.RAW && codec != ChunkSealer.ZSTD
+                || codec == ChunkSealer.RAW && length != contentBytes) {
+            throw new StoreException.Corrupt(
+                    "Chunk %s has codec %d and %d plain bytes in %d; expected 0 or 1, at most %d"
+                            .formatted(id, codec, length, contentBytes, Frame.MAX_PLAIN_BYTES));
+        }
+        byte[] plain = new byte[length];
+        if (codec == ChunkSealer.RAW) {
+            System.arraycopy(scratch, Frame.SEAL_PREFIX_BYTES, plain, 0, length);
+            return plain;
+        }
+        int decompressed;
+        try {
+            decompressed =
+                    decompressor
+                            .context()
+                            .decompressByteArray(
+                                    plain,
+                                    0,
+                                    length,
+                                    scratch,
+                                    Frame.SEAL_PREFIX_BYTES,
+                                    contentBytes);
+        } catch (ZstdException e) {
+            throw new StoreException.Corrupt(
+                    "Chunk " + id + " does not decompress: " + e.getMessage());
+        }
+        if (decompressed != length) {
+            throw new StoreException.Corrupt(
+                    "Chunk %s decompresses to %d bytes, not %d"
+                            .formatted(id, decompressed, length));
+        }
+        return plain;
+    }
+
+    /** Frees what zstd holds outside the heap; happens by itself when an opener is forgotten. */
+    @Override
+    public void close() {
+        cleanable.clean();
+    }
+
+    /** The native context, made when first needed. Must not refer to the opener. */
+    private static final class Decompressor implements Runnable {
+        private @Nullable ZstdDecompressCtx context;
+
+        ZstdDecompressCtx context() {
+            if (context == null) {
+                context = new ZstdDecompressCtx();
+            }
+            return context;
+        }
+
+        @Override
+        public void run() {
+            if (context != null) {
+                context.close();
+            }
+        }
+    }
+}

@@ -1,0 +1,48 @@
+package io.holdfast.chunk;
+
+/**
+ * The frames that a walk has yet to visit, by number, newest first. The cost of a step has a bound
+ * however the frames are spread, so that nobody can make a walk long by the order in which he sends frames.
+ *
+ * <p>Memory: that of a {@link FrameSet}. Not thread-safe.
+ */
+public final class MarkQueue {
+    private static final int TURN = 64;
+
+    private final FrameSet frames = new FrameSet();
+    private int steps;
+
+    /** Adds a frame; nothing happens when it waits already. */
+    public void add(int frame) {
+        frames.add(frame);
+    }
+
+    /** Told before the children of a node are looked up: a wide one is as much work as many steps. */
+    @SuppressWarnings("ThreadPriorityCheck") // as in next
+    public static void before(int children) {
+        if (children > TURN) {
+            Thread.yield();
+        }
+    }
+
+    /** Whether none waits. */
+    public boolean isEmpty() {
+        return frames.isEmpty();
+    }
+
+    /**
+     * Takes the newest one. A walk can last minutes, so the other threads of this process get their turn now and then.
+     *
+     * @throws IllegalStateException when none waits
+     */
+    @SuppressWarnings("ThreadPriorityCheck") // virtual threads get no turn otherwise
+    public int next() {
+        if (isEmpty()) {
+            throw new IllegalStateException("No frame waits");
+        }
+        if (++steps % TURN == 0) {
+            Thread.yield();
+        }
+        return frames.removeLast();
+    }
+}

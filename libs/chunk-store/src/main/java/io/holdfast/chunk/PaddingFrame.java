@@ -1,0 +1,19 @@
+package io.holdfast.chunk;
+
+import java.util.UUID;
+
+/**
+ * A DATA frame of a reserved domain, which the shipper of release 0.2 sends to the other site as padding. A storage drops
+ * it from another storage, and refuses it from a client.
+ */
+public final class PaddingFrame {
+    /** "holdfast filler!" in ASCII: no UUID that is ever drawn. */
+    private static final UUID DOMAIN = new UUID(0x686f6c6466617374L, 0x2066696c6c657221L);
+
+    private PaddingFrame() {}
+
+    /** Whether a frame is one. */
+    public static boolean is(Frame.Header frame) {
+        return frame.domain().equals(DOMAIN);
+    }
+}

@@ -1,0 +1,56 @@
+package io.holdfast.chunk;
+
+import java.io.IOException;
+import java.util.function.Consumer;
+
+/**
+ * Visits each stored frame below some roots once, at any nesting depth. Reads no DATA;
+ * takes two {@link FrameSet}s of what it visits. For one thread.
+ */
+public final class StoredFrameWalker {
+    private final CompletenessProof.StoredFrames store;
+    private final FrameSet seen = new FrameSet();
+    private final MarkQueue waiting = new MarkQueue();
+
+    /** With nothing to visit yet. */
+    public StoredFrameWalker(CompletenessProof.StoredFrames store) {
+        this.store = store;
+    }
+
+    /** Lets a frame be visited, unless it was before. Answers whether the store holds it. */
+    public boolean add(ChunkId id) {
+        int number = store.number(id);
+        if (number >= 0 && seen.add(number)) {
+            waiting.add(number);
+        }
+        return number >= 0;
+    }
+
+    /** Whether a frame waits. */
+    public boolean hasNext() {
+        return !waiting.isEmpty();
+    }
+
+    /**
+     * Visits a frame, and adds its children.
+     *
+     * @param lacking told of each child that is not held, or of the frame itself when it turns out damaged
+     */
+    public ChunkId next(Consumer<ChunkId> lacking) throws IOException {
+        int number = waiting.next();
+        ChunkId id = store.id(number);
+        if (store.kind(number) == FrameKind.DATA) {
+            return id;
+        }
+        try {
+            for (ChunkId child : store.children(id)) {
+                if (!add(child)) {
+                    lacking.accept(child);
+                }
+            }
+        } catch (StoreException.Corrupt | StoreException.Missing e) {
+            lacking.accept(id);
+        }
+        return id;
+    }
+}

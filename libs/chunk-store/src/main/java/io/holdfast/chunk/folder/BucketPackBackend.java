@@ -1,0 +1,350 @@
+package io.holdfast.chunk.folder;
+
+import io.holdfast.chunk.Frame;
+import io.holdfast.chunk.FrameKind;
+import io.holdfast.chunk.bucket.Bucket;
+import io.holdfast.chunk.bucket.BucketSettings;
+import java.io.EOFException;
+import java.io.IOException;
+import java.io.RandomAccessFile;
+import java.nio.file.Files;
+import java.nio.file.NoSuchFileException;
+import java.nio.file.Path;
+import java.time.InstantSource;
+import java.util.Arrays;
+import java.util.List;
+import java.util.SortedSet;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The backend for packs that move to a bucket once they are sealed (ADR 23). Every pack keeps its file and its index in
+ * the store's folder, and every change is made durable there, without a request. A {@link BucketUploader} brings the
+ * bucket up to date afterwards, and makes holes of the chunks in the file. So only a read of a chunk ever waits for
+ * the bucket: a store opens, takes backups, proves pieces and collects garbage while the bucket is away. That ends
+ * where manifests outgrow half of the disk: whatever then needs one that has left fails while the bucket is away.
+ *
+ * <p>The {@link PackLocationMap} of a pack says which of its bytes are where.
+ */
+final class BucketPackBackend implements PackBackend {
+    final FolderPackBackend local;
+    final PackLocationMaps maps;
+    final UploadBacklog backlog;
+    final InstantSource clock;
+    final BucketSettings settings;
+
+    private final Bucket.Opener opener;
+    private final BucketCache cache = new BucketCache(this::bucket);
+    private final ManifestNodeCache shelf;
+
+    /** Held while the file of a pack is replaced. */
+    private final Object replacing = new Object();
+
+    private volatile @Nullable Bucket bucket;
+    private boolean closed;
+
+    /** The home in a store's folder; touches no file, and opens the bucket when it is first needed. */
+    BucketPackBackend(
+            Path folder,
+            DiskIo disk,
+            BucketSettings settings,
+            Bucket.Opener opener,
+            InstantSource clock) {
+        this.clock = clock;
+        this.backlog = new UploadBacklog(clock);
+        this.local = new FolderPackBackend(folder, disk);
+        this.maps =
+                new PackLocationMaps(
+                        folder.resolve(FolderPackBackend.PACKS), disk, backlog::changed);
+        this.settings = settings;
+        this.opener = opener;
+        this.shelf = new ManifestNodeCache(folder.resolve(FolderPackBackend.PACKS), this);
+    }
+
+    synchronized Bucket bucket() throws IOException {
+        if (closed) {
+            throw new IOException("The store in " + local.name() + " is closed");
+        }
+        Bucket open = bucket;
+        if (open == null) {
+            open = opener.open(settings);
+            bucket = open;
+        }
+        return open;
+    }
+
+    Bucket.Traffic traffic() {
+        Bucket open = bucket;
+        return open == null ? new Bucket.Traffic(0, 0, 0, 0) : open.traffic();
+    }
+
+    /** Only a pack whose index was lost is opened again after its seal; it comes back from the bucket first. */
+    @Override
+    public Appender appendTo(int pack, long length) throws IOException {
+        if (maps.of(pack).isInBucket()) {
+            bringBack(pack, length);
+        }
+        Appender file = local.appendTo(pack, length);
+        backlog.opened(pack);
+        return file;
+    }
+
+    /** Fills the holes of the file in place: where it has bytes, they are written over with themselves. */
+    private void bringBack(int pack, long length) throws IOException {
+        try (RandomAccessFile file = new RandomAccessFile(local.packName(pack), "rw")) {
+            for (ByteRange part : maps.of(pack).kept.within(0, length)) {
+                for (long at = part.from(); at < part.to(); at += BucketCache.SPAN_BYTES) {
+                    byte[] bytes = new byte[(int) Math.min(BucketCache.SPAN_BYTES, part.to() - at)];
+                    read(pack, at, bytes);
+                    file.seek(at);
+                    file.write(bytes);
+                }
+            }
+            file.getFD().sync();
+        }
+        maps.update(pack, PackLocationMap::leaveBucket);
+    }
+
+    @Override
+    public void syncNames() throws IOException {
+        local.syncNames();
+    }
+
+    @Override
+    public void seal(int pack, byte[] index) throws IOException {
+        var _ =
+                maps.still(() -> {
+                    if (Files.exists(Path.of(local.indexName(pack)))) {
+                        maps.update(pack, PackLocationMap::changed);
+                    }
+                    local.seal(pack, index);
+                    backlog.sealed(maps.of(pack), local.bytes(pack));
+                    return pack;
+                });
+    }
+
+    @Override
+    public byte[] index(int pack) throws IOException {
+        return local.index(pack);
+    }
+
+    @Override
+    public byte[] indexEnd(int pack, int bytes) throws IOException {
+        return local.indexEnd(pack, bytes);
+    }
+
+    @Override
+    public void read(int pack, long offset, byte[] target) throws IOException {
+        readAnywhere(pack, offset, target, true);
+    }
+
+    /** From the file, or else from the bucket. */
+    private void readAnywhere(int pack, long offset, byte[] target, boolean readsOn)
+            throws IOException {
+        PackLocationMap map = maps.of(pack);
+        while (true) {
+            if (isHere(map, offset, target.length)) {
+                local.read(pack, offset, target);
+                map = maps.of(pack); // the mover may have made holes meanwhile
+                if (isHere(map, offset, target.length)) {
+                    return;
+                }
+            }
+            try {
+                readFromBucket(map, offset, target, readsOn);
+                return;
+            } catch (IOException e) {
+                PackLocationMap before = map;
+                map = maps.of(pack); // or have put a smaller object in the place of this one
+                if (map.data.equals(before.data)) {
+                    backlog.readFailed(PackBackend.isLost(e));
+                    throw e;
+                }
+            }
+        }
+    }
+
+    /**
+     * A client chooses in which order its nodes are read, and how large the maps of their packs are. So a node is first looked for without a map: its id
+     * tells its bytes from a hole.
+     */
+    @Override
+    public void read(ChunkIndex.Located at, byte[] record, byte[] frame) throws IOException {
+        boolean isNode = at.kind() == FrameKind.NODE;
+        if (isNode) {
+            if (has(local::readNode, at, record, frame)
+                    || (shelf.has(at.pack()) && has(shelf::read, at, record, frame))) {
+                return;
+            }
+            shelf.missed(maps.of(at.pack()));
+        }
+        readAnywhere(at.pack(), at.offset() - record.length, record, !isNode);
+        readAnywhere(at.pack(), at.offset(), frame, !isNode);
+    }
+
+    /** Reads a frame from a copy. @return whether it is whole there; why not, the way by the map tells */
+    private static boolean has(
+            NodeReadAhead.Packs copy, ChunkIndex.Located at, byte[] record, byte[] frame) {
+        try {
+            copy.read(at.pack(), at.offset() - record.length, record);
+            if (PackFormat.frameBytes(record, 0) != frame.length) {
+                return false;
+            }
+            copy.read(at.pack(), at.offset(), frame);
+            return Frame.id(frame).equals(at.id());
+        } catch (IOException e) {
+            return false;
+        }
+    }
+
+    @Override
+    public boolean isFar(ChunkIndex.Located at) {
+        return !has(
+                local::readNode, at, new byte[PackFormat.RECORD_BYTES], new byte[at.frameBytes()]);
+    }
+
+    private static boolean isHere(PackLocationMap map, long offset, int length) {
+        return !map.isInBucket() || map.here.bytes(offset, offset + length) == length;
+    }
+
+    private void readFromBucket(PackLocationMap map, long offset, byte[] target, boolean readsOn)
+            throws IOException {
+        if (offset + target.length > map.length) {
+            throw new EOFException("ends before byte " + (offset + target.length));
+        }
+        if (map.kept.bytes(offset, offset + target.length) < target.length) {
+            Arrays.fill(target, (byte) 0);
+        }
+        for (ByteRange part : map.kept.within(offset, offset + target.length)) {
+            cache.read(
+                    map.data,
+                    map.stored.bytes(),
+                    map.stored.squeezed(part.from()),
+                    target,
+                    (int) (part.from() - offset),
+                    (int) (part.to() - part.from()),
+                    readsOn);
+        }
+    }
+
+    @Override
+    public void refresh() throws IOException {
+        local.refresh();
+        cache.clear();
+        shelf.clearIfIdle();
+    }
+
+    @Override
+    public Reader open(int pack) throws IOException {
+        return new Reader() {
+            @Override
+            public long bytes() throws IOException {
+                return local.bytes(pack);
+            }
+
+            @Override
+            public void read(long offset, byte[] target, int length) throws IOException {
+                byte[] bytes = new byte[length];
+                BucketPackBackend.this.read(pack, offset, bytes);
+                System.arraycopy(bytes, 0, target, 0, length);
+            }
+
+            @Override
+            public void close() {}
+        };
+    }
+
+    @Override
+    public SortedSet<Integer> packs() throws IOException {
+        return local.packs();
+    }
+
+    @Override
+    public SortedSet<Integer> indexes() throws IOException {
+        return local.indexes();
+    }
+
+    @Override
+    public long bytes(int pack) throws IOException {
+        if (backlog.isLost(pack)) {
+            throw new NoSuchFileException(packName(pack));
+        }
+        return local.bytes(pack);
+    }
+
+    @Override
+    public long writtenMicros(int pack) throws IOException {
+        return local.writtenMicros(pack);
+    }
+
+    @Override
+    public void drop(int pack) throws IOException {
+        local.drop(pack);
+        backlog.dropped(pack);
+    }
+
+    @Override
+    public void keepOnly(int pack, List<ByteRange> stretches) throws IOException {
+        ByteRanges stay = ByteRanges.of(stretches);
+        synchronized (replacing) {
+            maps.update(
+                    pack,
+                    map -> {
+                        map.kept = map.kept.and(stay);
+                        map.here = map.here.and(stay);
+                        map.changed();
+                    });
+            PackLocationMap map = maps.of(pack);
+            local.keepOnly(pack, map.isInBucket() ? map.here.all() : stretches);
+        }
+    }
+
+    /** Makes holes in the file of a pack wherever its map says that the bucket alone has the bytes. */
+    void punch(int pack) throws IOException {
+        synchronized (replacing) {
+            maps.update(
+                    pack,
+                    map -> {
+                        if (!map.punched) {
+                            local.keepOnly(pack, map.here.all());
+                            map.punched = true;
+                        }
+                    });
+        }
+    }
+
+    @Override
+    public String name() {
+        return local.name();
+    }
+
+    @Override
+    public String packName(int pack) {
+        try {
+            PackLocationMap map = maps.of(pack);
+            return map.isInBucket()
+                    ? settings.location() + "/" + map.data.key()
+                    : local.packName(pack);
+        } catch (IOException e) {
+            return local.packName(pack);
+        }
+    }
+
+    @Override
+    public String indexName(int pack) {
+        return local.indexName(pack);
+    }
+
+    @Override
+    public void close() throws IOException {
+        maps.close();
+        synchronized (this) {
+            closed = true;
+            Bucket open = bucket;
+            if (open != null) {
+                open.close();
+            }
+        }
+        shelf.clear();
+        local.close();
+    }
+}

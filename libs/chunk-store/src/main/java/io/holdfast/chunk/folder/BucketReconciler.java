@@ -1,0 +1,130 @@
+package io.holdfast.chunk.folder;
+
+import io.holdfast.chunk.bucket.Bucket;
+import io.holdfast.chunk.bucket.Bucket.Item;
+import io.holdfast.chunk.folder.BucketObjectKey.Kind;
+import io.holdfast.chunk.folder.PackLocationMap.ObjectVersion;
+import java.io.IOException;
+import java.io.UncheckedIOException;
+import java.util.ArrayList;
+import java.util.BitSet;
+import java.util.Comparator;
+import java.util.List;
+
+/**
+ * Compares a listing of the bucket with the store's maps. It finds what the bucket has lost, and deletes what is of
+ * no use any more. It deletes an object only where it has just seen the newer one that took its place, so whatever
+ * it does not understand stays. What a lock keeps is tried again the next time. Used once.
+ */
+final class BucketReconciler {
+    /** Of objects to delete; the next time finds the others. */
+    private static final int MAX_REPLACED = 100_000;
+
+    private record Replaced(int pack, Item item) {}
+
+    private final Bucket bucket;
+    private final BucketPackBackend home;
+    private final ObjectVersion record;
+    private final BitSet hasData = new BitSet();
+    private final BitSet hasMap = new BitSet();
+    private final List<Replaced> replaced = new ArrayList<>();
+
+    /** @param record the newest copy of the record */
+    BucketReconciler(Bucket bucket, BucketPackBackend home, ObjectVersion record) {
+        this.bucket = bucket;
+        this.home = home;
+        this.record = record;
+    }
+
+    void run() throws IOException {
+        try {
+            bucket.list(Kind.PACK.folder, this::found);
+        } catch (UncheckedIOException e) {
+            throw e.getCause();
+        }
+        for (int pack : home.packs()) {
+            check(home.maps.of(pack));
+        }
+        // Maps first: a map without its bytes would look like damage.
+        replaced.sort(Comparator.comparing(old -> old.item().key().endsWith(".pack")));
+        for (Replaced old : replaced) {
+            if (hasData.get(old.pack()) && hasMap.get(old.pack())) {
+                delete(old.item());
+            }
+        }
+        deleteOldRecords();
+        deleteOldClaims();
+    }
+
+    private void found(Item item) {
+        BucketObjectKey name = BucketObjectKey.parse(item.key()).orElse(null);
+        if (name == null || name.pack() > home.backlog.highestSent()) {
+            return;
+        }
+        PackLocationMap map;
+        try {
+            map = home.maps.of(name.pack());
+        } catch (IOException e) {
+            throw new UncheckedIOException(e);
+        }
+        if (map.data.is(item) && item.bytes() == map.stored.bytes()) {
+            hasData.set(map.pack);
+        } else if (map.map.is(item)) {
+            hasMap.set(map.pack);
+        } else if (map.told
+                && (name.kind() == Kind.PACK ? map.data : map.map).follows(name)
+                && replaced.size() < MAX_REPLACED) {
+            replaced.add(new Replaced(map.pack, item));
+        }
+    }
+
+    /** What the disk still has is sent again; other chunks count as damaged, and come from the other site. */
+    private void check(PackLocationMap map) throws IOException {
+        boolean gone = map.isInBucket() && !hasData.get(map.pack);
+        home.backlog.lost(map.pack, gone && !map.cached);
+        if (gone && map.cached) {
+            home.maps.update(map.pack, PackLocationMap::leaveBucket);
+        } else if (!gone && map.told && !hasMap.get(map.pack)) {
+            home.maps.update(map.pack, PackLocationMap::changed);
+        }
+    }
+
+    private void deleteOldRecords() throws IOException {
+        List<Item> copies = list(Kind.RECORD.folder);
+        if (copies.stream().anyMatch(record::is)) {
+            for (Item copy : copies) {
+                if (BucketObjectKey.parse(copy.key()).filter(record::follows).isPresent()) {
+                    delete(copy);
+                }
+            }
+        }
+    }
+
+    /** A bucket with versions keeps one for each round. */
+    private void deleteOldClaims() throws IOException {
+        List<Item> claims = list(BucketOwnership.KEY);
+        claims.removeIf(item -> !item.key().equals(BucketOwnership.KEY));
+        claims.sort(Comparator.comparing(Item::written));
+        for (Item claim : claims) {
+            if (claim.written().isBefore(claims.getLast().written())) {
+                delete(claim);
+            }
+        }
+    }
+
+    private List<Item> list(String prefix) throws IOException {
+        List<Item> items = new ArrayList<>();
+        bucket.list(
+                prefix,
+                item -> {
+                    if (items.size() < MAX_REPLACED) {
+                        items.add(item);
+                    }
+                });
+        return items;
+    }
+
+    private void delete(Item item) throws IOException {
+        var _ = bucket.delete(item.key(), item.version());
+    }
+}

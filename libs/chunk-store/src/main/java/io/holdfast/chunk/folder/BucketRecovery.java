@@ -1,0 +1,317 @@
+package io.holdfast.chunk.folder;
+
+import io.holdfast.chunk.StoreException;
+import io.holdfast.chunk.bucket.Bucket;
+import io.holdfast.chunk.bucket.Bucket.Item;
+import io.holdfast.chunk.bucket.BucketSettings;
+import io.holdfast.chunk.folder.BucketObjectKey.Kind;
+import io.holdfast.chunk.folder.PackLocationMap.ObjectVersion;
+import java.io.FileOutputStream;
+import java.io.IOException;
+import java.io.RandomAccessFile;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.nio.file.attribute.FileTime;
+import java.time.Instant;
+import java.util.ArrayList;
+import java.util.Comparator;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.TreeMap;
+import java.util.concurrent.ExecutionException;
+import java.util.concurrent.ExecutorService;
+import java.util.concurrent.Executors;
+import java.util.concurrent.Future;
+import java.util.concurrent.TimeUnit;
+import java.util.stream.Stream;
+
+/**
+ * Rebuilds a store's folder from its bucket: each pack's index, map and header, and the copy of the cluster state. The chunks stay where
+ * they are, and nothing is written to the bucket. The folder can be read as any store's; when a server opens it, it takes the bucket
+ * over.
+ *
+ * <p>A store writes no key twice, so further versions are somebody else's, and delete markers are ignored. Dates do not tell which
+ * version is the store's: S3 dates a multipart upload by its beginning. So the oldest valid version of a map counts, and the version
+ * of the pack that it names.
+ */
+public final class BucketRecovery {
+    /** Stands in the folder until all is there; a fetch that was cut short may be repeated. */
+    private static final String UNFINISHED = BucketAttachment.FILE + ".fetching";
+
+    private static final int SIDE_BY_SIDE = 8;
+
+    /**
+     * What was found.
+     *
+     * @param bytes of the packs' objects
+     * @param newest when the bucket got the last of the packs
+     * @param record when it got the copy of the record; empty when it has none
+     * @param problems packs that are left out or older than they should be, each in a sentence
+     */
+    public record Result(
+            int packs,
+            long bytes,
+            Optional<Instant> newest,
+            Optional<Instant> record,
+            List<String> problems) {}
+
+    /** A key and its versions, oldest first. */
+    private record Found(BucketObjectKey name, List<Item> versions) {
+        Item item() {
+            return versions.getFirst();
+        }
+    }
+
+    /** Of one pack; {@code bytes} is 0 when it is left out. */
+    private record Fetched(int pack, long bytes, Instant written, List<String> problems) {}
+
+    private static final Comparator<Found> BY_AGE =
+            Comparator.comparing((Found found) -> found.item().written())
+                    .thenComparingLong(found -> found.name().round());
+
+    private final Bucket bucket;
+    private final Path folder;
+    private final Instant asOf;
+    private final FolderPackBackend local;
+    private final PackLocationMaps maps;
+
+    private BucketRecovery(Bucket bucket, Path folder, Instant asOf) {
+        this.bucket = bucket;
+        this.folder = folder;
+        this.asOf = asOf;
+        this.local = new FolderPackBackend(folder, DiskIo.REAL);
+        this.maps =
+                new PackLocationMaps(
+                        folder.resolve(FolderPackBackend.PACKS), DiskIo.REAL, (_, _) -> {});
+    }
+
+    /**
+     * Fetches into a folder that is absent or empty.
+     *
+     * @param asOf what the bucket got later is not looked at
+     * @throws StoreException.ReadOnly when the folder has files, or the bucket no store
+     */
+    public static Result into(
+            Path folder, BucketSettings settings, Instant asOf, Bucket.Opener opener)
+            throws IOException, InterruptedException {
+        requireEmpty(folder);
+        try (Bucket bucket = opener.open(settings)) {
+            return new BucketRecovery(bucket, folder, asOf).run(settings);
+        }
+    }
+
+    private static void requireEmpty(Path folder) throws IOException {
+        if (Files.notExists(folder) || Files.exists(folder.resolve(UNFINISHED))) {
+            return;
+        }
+        try (Stream<Path> files = Files.list(folder)) {
+            if (files.anyMatch(file -> !file.endsWith("lost+found"))) {
+                throw new StoreException.ReadOnly(
+                        folder + " is not empty. Move it away, or name another folder.");
+            }
+        }
+    }
+
+    /** @throws StoreException.Corrupt when a fetch into this folder has begun and not ended */
+    static void requireFinished(Path folder) throws StoreException.Corrupt {
+        if (Files.exists(folder.resolve(UNFINISHED))) {
+            throw new StoreException.Corrupt(
+                    "Refused store "
+                            + folder
+                            + ": a fetch of its bucket has not come to its end. Run it again:"
+                            + " holdfast storage fetch --help");
+        }
+    }
+
+    private Result run(BucketSettings settings) throws IOException, InterruptedException {
+        Optional<byte[]> owner = BucketOwnership.find(bucket);
+        List<Found> records = list(Kind.RECORD);
+        Map<Integer, List<Found>> packs = new TreeMap<>();
+        long round = records.stream().mapToLong(found -> found.name().round()).max().orElse(0);
+        for (Found found : list(Kind.PACK)) {
+            packs.computeIfAbsent(found.name().pack(), _ -> new ArrayList<>()).add(found);
+            round = Math.max(round, found.name().round());
+        }
+        if (packs.isEmpty() && records.isEmpty()) {
+            throw new StoreException.ReadOnly(
+                    "There is no store at "
+                            + settings.location()
+                            + (asOf.equals(Instant.MAX) ? "" : " as of " + asOf)
+                            + ". Check the prefix: a store has the objects OWNER and packs/... below it.");
+        }
+        begin();
+        Optional<Instant> record = record(records);
+        List<Fetched> fetched = fetch(packs);
+        List<Fetched> whole = fetched.stream().filter(one -> one.bytes() > 0).toList();
+        BucketOwnership.successor(owner, round + 1, whole.isEmpty() ? 0 : whole.getLast().pack())
+                .save(DiskIo.REAL, folder);
+        BucketAttachment.write(folder, settings);
+        Files.delete(folder.resolve(UNFINISHED));
+        DiskIo.REAL.syncFolder(folder);
+        List<String> problems = new ArrayList<>();
+        fetched.forEach(one -> problems.addAll(one.problems()));
+        problems.addAll(gaps(whole));
+        if (!records.isEmpty()
+                && records.getLast().versions().stream().map(Item::bytes).distinct().count() > 1) {
+            problems.add(
+                    records.getLast().item().key()
+                            + " was also written by somebody else; its oldest version is used. Fetch with --as-of a time before the key was stolen.");
+        }
+        return new Result(
+                whole.size(),
+                whole.stream().mapToLong(Fetched::bytes).sum(),
+                whole.stream().map(Fetched::written).max(Instant::compareTo),
+                record,
+                problems);
+    }
+
+    /** Packs are sent in order, so one that is missing before a later one was deleted. */
+    private static List<String> gaps(List<Fetched> whole) {
+        List<String> gaps = new ArrayList<>();
+        int next = 1;
+        for (Fetched one : whole) {
+            if (one.pack() > next) {
+                gaps.add(
+                        (one.pack() == next + 1
+                                        ? "Pack " + next + " is"
+                                        : "Packs " + next + " to " + (one.pack() - 1) + " are")
+                                + " not in the bucket: what is missing must come from the other site.");
+            }
+            next = one.pack() + 1;
+        }
+        return gaps;
+    }
+
+    /** Marks the folder, and removes what an earlier try has left. */
+    private void begin() throws IOException {
+        Files.createDirectories(folder);
+        DiskIo.REAL.replace(folder.resolve(UNFINISHED), new byte[0]);
+        local.create();
+        try (Stream<Path> left = Files.list(Path.of(local.name()))) {
+            for (Path file : left.toList()) {
+                Files.delete(file);
+            }
+        }
+    }
+
+    /** The keys, by the age of their oldest version. */
+    private List<Found> list(Kind kind) throws IOException {
+        Map<BucketObjectKey, List<Item>> keys = new LinkedHashMap<>();
+        bucket.list(
+                kind.folder,
+                item ->
+                        BucketObjectKey.parse(item.key())
+                                .filter(name -> name.pack() > 0 || name.kind() == Kind.RECORD)
+                                .filter(_ -> !item.written().isAfter(asOf))
+                                .ifPresent(name ->
+                                        keys.computeIfAbsent(name, _ -> new ArrayList<>(1))
+                                                .add(item)));
+        return keys.entrySet().stream()
+                .map(key -> new Found(key.getKey(), oldestFirst(key.getValue())))
+                .sorted(BY_AGE)
+                .toList();
+    }
+
+    /** Of two versions of one moment the one that is listed later is the older. */
+    private static List<Item> oldestFirst(List<Item> listed) {
+        return listed.reversed().stream().sorted(Comparator.comparing(Item::written)).toList();
+    }
+
+    private Optional<Instant> record(List<Found> copies) throws IOException {
+        if (copies.isEmpty()) {
+            return Optional.empty();
+        }
+        Item newest = copies.getLast().item();
+        try (FileOutputStream out =
+                new FileOutputStream(folder.resolve(FolderChunkStore.RECORD).toFile())) {
+            for (long at = 0; at < newest.bytes(); at += Bucket.PART_BYTES) {
+                out.write(bucket.read(newest.key(), newest.version(), at, Bucket.PART_BYTES));
+            }
+            out.getFD().sync();
+        }
+        return Optional.of(newest.written());
+    }
+
+    private List<Fetched> fetch(Map<Integer, List<Found>> packs)
+            throws IOException, InterruptedException {
+        try (ExecutorService threads = Executors.newFixedThreadPool(SIDE_BY_SIDE)) {
+            List<Future<Fetched>> coming = new ArrayList<>();
+            packs.forEach((pack, found) -> coming.add(threads.submit(() -> fetch(pack, found))));
+            List<Fetched> fetched = new ArrayList<>();
+            try {
+                for (Future<Fetched> one : coming) {
+                    fetched.add(one.get());
+                }
+                return fetched;
+            } catch (ExecutionException e) {
+                throw e.getCause() instanceof IOException io ? io : new IOException(e.getCause());
+            } finally {
+                threads.shutdownNow();
+            }
+        }
+    }
+
+    /** By the newest map that is whole and has its bytes. Bytes without any map were still on their way. */
+    private Fetched fetch(int pack, List<Found> objects) throws IOException {
+        List<String> problems = new ArrayList<>();
+        List<Item> candidates =
+                objects.reversed().stream()
+                        .filter(found -> found.name().kind() == Kind.MAP)
+                        .flatMap(found -> found.versions().stream())
+                        .toList();
+        for (Item item : candidates) {
+            byte[] bytes = bucket.read(item.key(), item.version(), 0, PackLocationMap.MAX_BYTES);
+            PackLocationMap.Parsed parsed;
+            try {
+                parsed = PackLocationMap.parse(bytes, pack);
+            } catch (IOException e) {
+                problems.add(item.key() + " is left out: " + e.getMessage() + ".");
+                continue;
+            }
+            Optional<Item> data = data(parsed.map, objects);
+            if (data.isPresent()) {
+                lay(parsed, data.get(), item);
+                return new Fetched(pack, data.get().bytes(), item.written(), problems);
+            }
+            problems.add(item.key() + " is left out: the object with its bytes is gone.");
+        }
+        return new Fetched(pack, 0, Instant.EPOCH, problems);
+    }
+
+    /** The version that the map names; else the oldest, as in a bucket that was copied and has new ids. */
+    private static Optional<Item> data(PackLocationMap map, List<Found> objects) {
+        return objects.stream()
+                .filter(found -> found.item().key().equals(map.data.key()))
+                .findFirst()
+                .map(found ->
+                        found.versions().stream()
+                                .filter(map.data::is)
+                                .findFirst()
+                                .orElse(found.item()));
+    }
+
+    /** Writes the three files of a pack: the first has its header, and a hole behind that. */
+    private void lay(PackLocationMap.Parsed parsed, Item data, Item object) throws IOException {
+        PackLocationMap map = parsed.map;
+        byte[] header = bucket.read(data.key(), data.version(), 0, PackFormat.HEADER_BYTES);
+        Path file = Path.of(local.packName(map.pack));
+        try (RandomAccessFile out = new RandomAccessFile(file.toFile(), "rw")) {
+            out.write(header);
+            out.setLength(map.length);
+            Files.setLastModifiedTime(
+                    file, FileTime.from(map.writtenMicros, TimeUnit.MICROSECONDS));
+            out.getFD().sync();
+        }
+        map.data = new ObjectVersion(data.key(), data.version());
+        map.map = new ObjectVersion(object.key(), object.version());
+        map.here = map.kept.and(ByteRanges.whole(header.length));
+        map.told = true;
+        map.cached = false;
+        map.punched = true;
+        map.locked = 0;
+        DiskIo.REAL.replace(maps.file(map.pack), map.bytes(new byte[0]));
+        local.seal(map.pack, parsed.index);
+    }
+}

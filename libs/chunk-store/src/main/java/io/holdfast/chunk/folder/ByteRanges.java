@@ -1,0 +1,130 @@
+package io.holdfast.chunk.folder;
+
+import io.holdfast.chunk.folder.PackBackend.ByteRange;
+import java.io.DataInput;
+import java.io.DataOutput;
+import java.io.IOException;
+import java.util.ArrayList;
+import java.util.Arrays;
+import java.util.List;
+
+/**
+ * A set of byte ranges of a pack, ascending and not adjacent. An object holds such stretches one behind the
+ * other; {@link #squeezed} says where. Immutable.
+ */
+final class ByteRanges {
+    static final ByteRanges NONE = of(List.of());
+
+    private final long[] from;
+
+    /** Bytes in all stretches before each one; at the end, in all. */
+    private final long[] before;
+
+    private ByteRanges(List<ByteRange> apart) {
+        from = apart.stream().mapToLong(ByteRange::from).toArray();
+        before = new long[from.length + 1];
+        for (int i = 0; i < from.length; i++) {
+            before[i + 1] = before[i] + apart.get(i).to() - from[i];
+        }
+    }
+
+    /** Of stretches that rise; those that touch become one. */
+    static ByteRanges of(List<ByteRange> rising) {
+        List<ByteRange> apart = new ArrayList<>();
+        for (ByteRange next : rising) {
+            if (!apart.isEmpty() && next.from() <= apart.getLast().to()) {
+                ByteRange last = apart.removeLast();
+                apart.add(new ByteRange(last.from(), Math.max(last.to(), next.to())));
+            } else if (next.from() < next.to()) {
+                apart.add(next);
+            }
+        }
+        return new ByteRanges(apart);
+    }
+
+    static ByteRanges whole(long length) {
+        return of(List.of(new ByteRange(0, length)));
+    }
+
+    long bytes() {
+        return before[from.length];
+    }
+
+    /** How many blocks of a file they touch. */
+    int blocks(int blockBytes) {
+        long blocks = 0;
+        long end = 0;
+        for (int i = 0; i < from.length; i++) {
+            long first = Math.max(end, from[i] / blockBytes);
+            end = Math.ceilDiv(from[i] + before[i + 1] - before[i], blockBytes);
+            blocks += end - first;
+        }
+        return (int) blocks;
+    }
+
+    /** How many of these bytes stand before an offset of the pack: its place in an object. */
+    long squeezed(long offset) {
+        int i = floor(from, offset);
+        return i < 0 ? 0 : Math.min(before[i] + offset - from[i], before[i + 1]);
+    }
+
+    /** The offset in the pack of a byte of an object; the reverse of {@link #squeezed}. */
+    long spread(long place) {
+        int i = floor(before, place);
+        return i >= from.length ? Long.MAX_VALUE : from[i] + place - before[i];
+    }
+
+    /** How many of these bytes are in a range of the pack. */
+    long bytes(long start, long end) {
+        return squeezed(end) - squeezed(start);
+    }
+
+    /** The parts of these stretches that are in a range of the pack. */
+    List<ByteRange> within(long start, long end) {
+        List<ByteRange> parts = new ArrayList<>();
+        for (int i = Math.max(0, floor(from, start)); i < from.length && from[i] < end; i++) {
+            long to = Math.min(end, from[i] + before[i + 1] - before[i]);
+            if (Math.max(start, from[i]) < to) {
+                parts.add(new ByteRange(Math.max(start, from[i]), to));
+            }
+        }
+        return parts;
+    }
+
+    List<ByteRange> all() {
+        return within(0, Long.MAX_VALUE);
+    }
+
+    /** The bytes that are in both. */
+    ByteRanges and(ByteRanges other) {
+        return of(all().stream().flatMap(s -> other.within(s.from(), s.to()).stream()).toList());
+    }
+
+    private static int floor(long[] rising, long value) {
+        int found = Arrays.binarySearch(rising, value);
+        return found >= 0 ? found : -found - 2;
+    }
+
+    void write(DataOutput out) throws IOException {
+        out.writeInt(from.length);
+        for (ByteRange stretch : all()) {
+            out.writeInt((int) stretch.from());
+            out.writeInt((int) stretch.to());
+        }
+    }
+
+    /** @throws IOException unless the stretches rise within a pack of that length */
+    static ByteRanges read(DataInput in, long length) throws IOException {
+        List<ByteRange> rising = new ArrayList<>();
+        long end = 0;
+        for (int left = in.readInt(); left > 0; left--) {
+            ByteRange next = new ByteRange(in.readInt(), in.readInt());
+            if (next.from() < end || next.to() <= next.from() || next.to() > length) {
+                throw new IOException("its stretches do not rise within the pack");
+            }
+            rising.add(next);
+            end = next.to();
+        }
+        return of(rising);
+    }
+}

@@ -1,0 +1,612 @@
+package io.holdfast.chunk.folder;
+
+import io.holdfast.chunk.ChunkId;
+import io.holdfast.chunk.CompletenessProof;
+import io.holdfast.chunk.EndedJobs;
+import io.holdfast.chunk.Frame;
+import io.holdfast.chunk.FrameKind;
+import io.holdfast.chunk.PieceHeader;
+import io.holdfast.chunk.PoolMembership;
+import io.holdfast.chunk.ReachableFrames;
+import io.holdfast.chunk.StoreException;
+import io.holdfast.chunk.gc.CollectableStore;
+import io.holdfast.chunk.gc.FrameGcStates;
+import io.holdfast.chunk.gc.GcDecision;
+import io.holdfast.chunk.gc.GcEffect;
+import io.holdfast.chunk.gc.GcEvent;
+import io.holdfast.chunk.gc.GcPlan;
+import io.holdfast.chunk.gc.GcState;
+import io.holdfast.chunk.gc.GcStateMachine;
+import io.holdfast.chunk.gc.PartPieceRetention;
+import io.holdfast.standard.CatalogRecord;
+import io.holdfast.standard.Epoch;
+import io.holdfast.standard.FormatException;
+import io.holdfast.standard.PolicyResource;
+import io.holdfast.standard.Site;
+import java.io.IOException;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.Arrays;
+import java.util.BitSet;
+import java.util.HashMap;
+import java.util.HashSet;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.TreeMap;
+import java.util.UUID;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.atomic.AtomicReference;
+import java.util.function.Consumer;
+import java.util.function.Predicate;
+
+/**
+ * Carries out what {@code GcStateMachine} decides for a folder. Its monitor guards the fates of all frames:
+ * a frame is pinned or deleted, never both. Walks and files are worked on outside of it, one mark or
+ * sweep at a time.
+ *
+ * <p><b>Durability of a sweep.</b> A deleted frame is missing from the moment of the decision. On disk it
+ * leaves with the index of its pack, which is replaced as a whole; later packs first, so that a crash
+ * between two packs leaves children without parents, never a PIECE without what it needs. Only then the
+ * bytes of a pack with much garbage become holes: the new file is fsynced before it takes the name.
+ */
+final class FolderGcExecutor {
+    /** Reads a held frame. */
+    interface Reader {
+        byte[] read(ChunkId id) throws IOException;
+    }
+
+    private static final GcPlan.Fate LOCKED =
+            new GcPlan.Fate(true, "locked by the policy that it was made under");
+
+    /** Children that an explanation keeps in memory; further nodes are read as often as they are asked for. */
+    private static final int MAX_REMEMBERED = 4 << 20;
+
+    /** To remember a node takes as much memory as so many children, whatever it has itself. */
+    private static final int NODE_AS_CHILDREN = 20;
+
+    private final ChunkIndex index;
+    private final CompletenessProof proof;
+    private final Reader reader;
+    private final Path folder;
+    private final PackBackend home;
+    private final FrameGcStates fossils = new FrameGcStates();
+    private final Set<UUID> sessions = new HashSet<>();
+
+    /** Deleted, and still in the index of their pack. */
+    private final BitSet leaving = new BitSet();
+
+    /** What the last mark has reached; only the mark or sweep under way uses it. */
+    private BitSet marked = new BitSet();
+
+    /** The PIECE frames that the last mark has not reached; used as {@link #marked} is. */
+    private BitSet unmarkedPieces = new BitSet();
+
+    /** What the fossils of each run were when they were last counted. Between two marks they only get fewer. */
+    private Map<Long, CollectableStore.Count> counted = new ConcurrentHashMap<>();
+
+    private GcState state;
+    private boolean working;
+    private long deletedFrames;
+    private long deletedBytes;
+
+    FolderGcExecutor(
+            ChunkIndex index,
+            CompletenessProof proof,
+            Reader reader,
+            Path folder,
+            PackBackend home,
+            GcState.Config config) {
+        this.index = index;
+        this.proof = proof;
+        this.reader = reader;
+        this.folder = folder;
+        this.home = home;
+        this.state = GcState.fresh(config, new Epoch(0, Site.LOCAL));
+    }
+
+    /** Pins a frame, and resurrects it. @return false when it is not held any more */
+    synchronized boolean pin(UUID session, int number) {
+        if (!fossils.pin(session, number)) {
+            return false;
+        }
+        begin(session);
+        return true;
+    }
+
+    /** Pins the frame of an id, durable or not. @return its number; -1 when there is none */
+    int pin(UUID session, ChunkId id) {
+        int number = index.number(id);
+        return number >= 0 && pin(session, number) ? number : -1;
+    }
+
+    synchronized long pinBytes(UUID session) {
+        return fossils.pinBytes(session);
+    }
+
+    synchronized void begin(UUID session) {
+        if (sessions.add(session)) {
+            step(new GcEvent.SessionOpened(session));
+        }
+    }
+
+    synchronized void release(UUID session) {
+        fossils.release(session);
+        if (sessions.remove(session)) {
+            step(new GcEvent.SessionEnded(session));
+        }
+    }
+
+    /**
+     * Whether a whole piece was committed less than its lock ago, by this store's own clock: then it stays, whoever
+     * orders what. Its pack was written last when it was committed, or later.
+     */
+    private boolean isLocked(PieceHeader piece, int pack, long storeMicros) throws IOException {
+        Duration lock = lock(piece);
+        return !piece.part()
+                && !lock.isZero()
+                && storeMicros - lock.toMillis() * 1_000 < home.writtenMicros(pack);
+    }
+
+    /**
+     * A lock that cannot be read is taken for the longest. No node writes one; a piece that came with a stolen
+     * storage's certificate may have it, and must not end all collection.
+     */
+    static Duration lock(PieceHeader piece) {
+        try {
+            return PolicyResource.lock(piece.record().optional());
+        } catch (FormatException e) {
+            return PolicyResource.MAX_LOCK;
+        }
+    }
+
+    private GcDecision step(GcEvent event) {
+        GcDecision decision = GcStateMachine.step(state, event);
+        state = decision.state();
+        return decision;
+    }
+
+    /** One mark, from the order to the fossils. */
+    List<GcEffect> mark(
+            GcEvent.Order order,
+            Set<ChunkId> expired,
+            EndedJobs ended,
+            PoolMembership.Marking marking)
+            throws IOException {
+        beginWork();
+        try {
+            return walk(order, expired, ended, marking);
+        } finally {
+            endWork();
+        }
+    }
+
+    private List<GcEffect> walk(
+            GcEvent.Order order,
+            Set<ChunkId> expired,
+            EndedJobs ended,
+            PoolMembership.Marking marking)
+            throws IOException {
+        long began = System.nanoTime();
+        BitSet roots = new BitSet();
+        BitSet pinned = new BitSet();
+        int end;
+        GcDecision decision;
+        synchronized (this) {
+            decision = step(new GcEvent.MarkOrdered(order));
+            if (!(decision.effects().getLast() instanceof GcEffect.Walk)) {
+                return decision.effects();
+            }
+            end = index.durable();
+            pinned.or(fossils.pinned());
+        }
+        long run = ((GcEffect.Walk) decision.effects().getLast()).run();
+        // Whether somebody needs what is damaged is for the repair to say.
+        BitSet reached = index.damaged().get(0, end);
+        BitSet pieces = index.pieces().get(0, end);
+        pieces.andNot(reached);
+        try {
+            PartPieceRetention parts = new PartPieceRetention(order.leaderMicros());
+            for (int n = pieces.nextSetBit(0); n >= 0; n = pieces.nextSetBit(n + 1)) {
+                ChunkIndex.Located at = index.get(n);
+                PieceHeader piece = PieceHeader.parse(reader.read(at.id()));
+                if (piece.part() ? !ended.disownPart(piece) : !ended.disown(piece.job(), at.id())) {
+                    parts.add(n, piece);
+                    roots.set(n, !piece.part() && !expired.contains(at.id()));
+                }
+                if (isLocked(piece, at.pack(), order.storeMicros())) {
+                    roots.set(n);
+                }
+            }
+            BitSet keptParts = new BitSet();
+            parts.parts().forEach(part -> keptParts.set(part.frame(), !parts.isOver(part)));
+            if (marking instanceof PoolMembership.Shared shared) {
+                reachShare(roots, shared, reached);
+            } else if (marking instanceof PoolMembership.Alone alone) {
+                keptParts.or(reachWhole(roots, alone.mayLack(), reached));
+            } else {
+                throw new IllegalArgumentException("No mark is to be made: " + marking);
+            }
+            // After the whole pieces, so that what they share with others is checked.
+            ReachableFrames.from(keptParts, this::children, reached);
+            ReachableFrames.from(pinned, this::children, reached);
+        } catch (IOException | RuntimeException e) {
+            synchronized (this) {
+                step(new GcEvent.WalkFailed(run));
+            }
+            throw e;
+        }
+        pieces.andNot(reached);
+        unmarkedPieces = pieces;
+        marked = reached;
+        long lasted = (System.nanoTime() - began) / 1000;
+        synchronized (this) {
+            fossils.resurrectAll(reached);
+            counted = new ConcurrentHashMap<>();
+            GcDecision walked = step(new GcEvent.Walked(run, order.storeMicros() + lasted));
+            for (GcEffect effect : walked.effects()) {
+                if (effect instanceof GcEffect.Fossilise made) {
+                    fossils.fossilise(run, made.adopts(), reached, end);
+                    proof.forget();
+                }
+            }
+            step(new GcEvent.Emptied(fossils.empty(state.numbers())));
+            return walked.effects();
+        }
+    }
+
+    /**
+     * Walks below the pieces that must be whole: what a missing node refers to is not known, and may be sent again.
+     *
+     * @return the roots that need not be, and are still to be walked
+     */
+    private BitSet reachWhole(BitSet roots, Predicate<PieceHeader> mayLack, BitSet reached)
+            throws IOException {
+        BitSet before = (BitSet) reached.clone();
+        Map<UUID, String> lacking = lacking(roots, reached);
+        BitSet excused = new BitSet();
+        if (!lacking.isEmpty()) {
+            for (int n = roots.nextSetBit(0); n >= 0; n = roots.nextSetBit(n + 1)) {
+                PieceHeader piece = header(n);
+                excused.set(n, lacking.containsKey(piece.record().client()) && mayLack.test(piece));
+            }
+        }
+        if (!excused.isEmpty()) {
+            // Once more: a backup may have its nodes in common with one of these.
+            roots.andNot(excused);
+            reached.and(before);
+            lacking = lacking(roots, reached);
+        }
+        if (!lacking.isEmpty()) {
+            throw new StoreException.Corrupt(lacking.values().iterator().next());
+        }
+        return excused;
+    }
+
+    /** Walks below pieces. @return by client, a refusal that names the first of its pieces that lacks a frame */
+    private Map<UUID, String> lacking(BitSet roots, BitSet reached) throws IOException {
+        Map<UUID, String> lacking = new LinkedHashMap<>();
+        for (int n = roots.nextSetBit(0); n >= 0; n = roots.nextSetBit(n + 1)) {
+            AtomicReference<ChunkId> missing = new AtomicReference<>();
+            ReachableFrames.from(n, frame -> children(frame, missing::set), reached);
+            if (missing.get() != null) {
+                CatalogRecord piece = header(n).record();
+                lacking.putIfAbsent(
+                        piece.client(),
+                        "Refused to mark: chunk %s is missing or damaged, and piece %s of client %s needs it. Put it back: holdfast verify --heal; or end the piece: holdfast expire --help"
+                                .formatted(missing.get(), piece.piece(), piece.clientName()));
+            }
+        }
+        return lacking;
+    }
+
+    private PieceHeader header(int number) throws IOException {
+        return PieceHeader.parse(reader.read(index.get(number).id()));
+    }
+
+    /** First below the pieces that are not handed over: a node that they share with others keeps all that it names. */
+    private void reachShare(BitSet roots, PoolMembership.Shared shared, BitSet reached)
+            throws IOException {
+        BitSet others = new BitSet();
+        roots.stream()
+                .filter(n -> !shared.handedOver().contains(index.get(n).id()))
+                .forEach(others::set);
+        shared.kept()
+                .forEach(first -> {
+                    int now = index.number(index.get(first).id());
+                    others.set(now < 0 ? first : now);
+                });
+        ReachableFrames.from(others, this::children, reached);
+        ReachableFrames.from(
+                roots,
+                n ->
+                        Arrays.stream(children(n))
+                                .filter(child ->
+                                        index.kind(child) != FrameKind.DATA
+                                                || shared.owns().test(index.get(child).id()))
+                                .toArray(),
+                reached);
+    }
+
+    private int[] children(int number) throws IOException {
+        return children(number, _ -> {});
+    }
+
+    /** What a frame names, as far as it is held; {@code missing} is told of the rest. */
+    private int[] children(int number, Consumer<ChunkId> missing) throws IOException {
+        if (index.kind(number) == FrameKind.DATA) {
+            return new int[0];
+        }
+        ChunkIndex.Located at = index.get(number);
+        byte[] frame = reader.read(at.id());
+        List<ChunkId> children =
+                at.kind() == FrameKind.PIECE
+                        ? List.of(PieceHeader.parse(frame).root())
+                        : Frame.parse(frame, 0, frame.length).children();
+        int[] numbers = new int[children.size()];
+        int held = 0;
+        for (ChunkId child : children) {
+            int one = index.number(child);
+            if (one >= 0) {
+                numbers[held++] = one;
+            } else {
+                missing.accept(child);
+            }
+        }
+        return Arrays.copyOf(numbers, held);
+    }
+
+    /** Whether a sweep would delete something now. */
+    synchronized boolean ready(GcEvent.Order order, GcEvent.Standing standing) {
+        return GcStateMachine.step(state, new GcEvent.SweepOrdered(order, standing))
+                        .effects()
+                        .getLast()
+                instanceof GcEffect.Delete;
+    }
+
+    /** Deletes what is ready, and gives its bytes back. Every pack with fossils must be sealed. */
+    List<GcEffect> sweep(GcEvent.Order order, GcEvent.Standing standing) throws IOException {
+        beginWork();
+        try {
+            List<GcEffect> effects = spareAndDelete(new GcEvent.SweepOrdered(order, standing));
+            if (effects.getLast() instanceof GcEffect.Delete) {
+                leave(leaving());
+            }
+            return effects;
+        } finally {
+            endWork();
+        }
+    }
+
+    /**
+     * Deletes what is ready, except below a PIECE that stays held: a session may have resurrected that
+     * frame alone, and it may become a root again. Sessions go on during a walk, hence the rounds.
+     */
+    private List<GcEffect> spareAndDelete(GcEvent.SweepOrdered ordered) throws IOException {
+        BitSet spared = (BitSet) marked.clone();
+        while (true) {
+            BitSet survivors;
+            synchronized (this) {
+                fossils.resurrectAll(spared);
+                survivors = survivors(ordered);
+                survivors.andNot(spared);
+                if (survivors.isEmpty()) {
+                    return delete(ordered);
+                }
+            }
+            ReachableFrames.from(survivors, this::children, spared);
+        }
+    }
+
+    /** The unmarked pieces that this sweep would leave held; none when it would delete nothing. */
+    private synchronized BitSet survivors(GcEvent.SweepOrdered ordered) {
+        BitSet survivors = new BitSet();
+        if (GcStateMachine.step(state, ordered).effects().getLast()
+                instanceof GcEffect.Delete ready) {
+            unmarkedPieces.stream()
+                    .filter(n -> !ready.runs().contains(fossils.run(n)))
+                    .filter(n -> index.number(index.get(n).id()) == n)
+                    .forEach(survivors::set);
+        }
+        return survivors;
+    }
+
+    private synchronized List<GcEffect> delete(GcEvent.SweepOrdered ordered) {
+        List<GcEffect> effects = step(ordered).effects();
+        if (effects.getLast() instanceof GcEffect.Delete ready) {
+            BitSet deleted = fossils.delete(ready.runs());
+            deletedFrames += deleted.cardinality();
+            leaving.or(deleted);
+            step(new GcEvent.Emptied(ready.runs()));
+            try {
+                deletedBytes += index.remove(deleted);
+            } finally {
+                proof.forget();
+            }
+        }
+        return effects;
+    }
+
+    private synchronized BitSet leaving() {
+        return (BitSet) leaving.clone();
+    }
+
+    private void leave(BitSet gone) throws IOException {
+        // One pack at a time is in memory: its frames have numbers that follow one another.
+        List<Integer> rewritten = new ArrayList<>();
+        try {
+
+            for (int last = gone.length() - 1; last >= 0; ) {
+                int first = index.unlist(last);
+                synchronized (this) {
+                    leaving.clear(first, last + 1);
+                }
+                rewritten.add(index.pack(last));
+
+                last = gone.previousSetBit(first - 1);
+            }
+        } finally {
+            index.keepUp();
+        }
+        for (int pack : rewritten) {
+            reclaim(indexOf(pack));
+        }
+    }
+
+    private PackIndexFile.Content indexOf(int pack) throws IOException {
+        String file = home.indexName(pack);
+        return PackIndexFile.parse(home.index(pack), file)
+                .orElseThrow(() ->
+                        new StoreException.Corrupt(
+                                "Index "
+                                        + file
+                                        + " is damaged; open the store again to rebuild it, then"
+                                        + " sweep"));
+    }
+
+    /** Makes holes of what no entry covers, when that is a fifth of the pack. */
+    private void reclaim(PackIndexFile.Content pack) throws IOException {
+        List<PackBackend.ByteRange> stretches = new ArrayList<>();
+        stretches.add(new PackBackend.ByteRange(0, PackFormat.HEADER_BYTES));
+        long kept = PackFormat.HEADER_BYTES;
+        for (PackIndexFile.Entry entry : pack.entries()) {
+            long from = (long) entry.offset() - PackFormat.RECORD_BYTES;
+            long to = (long) entry.offset() + entry.frameBytes();
+            if (entry.damaged()) {
+                return; // its pack stays as it is, for whoever looks into the damage
+            }
+            stretches.add(new PackBackend.ByteRange(from, to));
+            kept += to - from;
+        }
+        if (muchGarbage(pack.packBytes() - kept, pack.packBytes())) {
+            home.keepOnly((int) pack.sequence(), stretches);
+        }
+    }
+
+    /** Whether so much of a pack is garbage that its bytes are worth giving back. */
+    static boolean muchGarbage(long garbage, long packBytes) {
+        return 5 * garbage >= packBytes;
+    }
+
+    /** Reads a row of the index for each fossil of a run that has changed; no session waits for that. */
+    CollectableStore.GcStatus collected() {
+        Map<Long, BitSet> all;
+        Map<Long, CollectableStore.Count> known;
+        GcState stateNow;
+        CollectableStore.Count deleted;
+        synchronized (this) {
+            all = fossils.fossils();
+            known = counted;
+            stateNow = state;
+            deleted = new CollectableStore.Count(deletedFrames, deletedBytes);
+        }
+        TreeMap<Long, CollectableStore.Count> counts = new TreeMap<>();
+        all.forEach((run, some) -> {
+            CollectableStore.Count count = known.get(run);
+            if (count == null || count.frames() != some.cardinality()) {
+                long bytes = some.stream().mapToLong(index::frameBytes).sum();
+                count = new CollectableStore.Count(some.cardinality(), bytes);
+                known.put(run, count);
+            }
+            counts.put(run, count);
+        });
+        return new CollectableStore.GcStatus(
+                stateNow, counts, deleted.frames(), deleted.bytes(), index.unrepaired());
+    }
+
+    // ---- explaining
+
+    GcPlan explain(GcEvent.Order order, GcEvent.Standing standing, GcPlan.Fates fates)
+            throws IOException {
+        FrameGcStates fossilsNow;
+        GcState stateNow;
+        int end;
+        synchronized (this) {
+            fossilsNow = fossils.copy();
+            stateNow = state;
+            end = index.durable();
+        }
+        BitSet gone = fossilsNow.deleted();
+        FolderSpaceUsage files = FolderSpaceUsage.in(folder);
+        List<GcPlan.Root> roots = new ArrayList<>();
+        PartPieceRetention parts = new PartPieceRetention(order.leaderMicros());
+        BitSet damaged = index.damaged().get(0, end);
+        BitSet pieces = index.pieces().get(0, end);
+        pieces.andNot(damaged);
+        for (int n = pieces.nextSetBit(0); n >= 0; n = pieces.nextSetBit(n + 1)) {
+            ChunkIndex.Located at = index.get(n);
+            PieceHeader piece = PieceHeader.parse(reader.read(at.id()));
+            if (piece.part() && !fates.dropsPart(piece)) {
+                parts.add(n, piece);
+                continue;
+            }
+            GcPlan.Fate fate = piece.part() ? GcPlan.Fate.NOBODYS : fates.of(piece.job(), at.id());
+            boolean backup = !fate.equals(GcPlan.Fate.NOBODYS);
+            if (backup) {
+                parts.add(n, piece);
+            }
+            if (isLocked(piece, at.pack(), order.storeMicros())) {
+                fate = LOCKED;
+            }
+            roots.add(
+                    new GcPlan.Root(
+                            piece.record().piece(), n, fate.stays(), fate.reason(), backup));
+        }
+        parts.parts()
+                .forEach(part -> {
+                    boolean over = parts.isOver(part);
+                    roots.add(
+                            new GcPlan.Root(
+                                    part.piece(),
+                                    part.frame(),
+                                    !over,
+                                    over
+                                            ? "an interrupted backup's, and another has followed"
+                                            : "what an interrupted backup had sent",
+                                    false));
+                });
+        Map<Integer, int[]> known = new HashMap<>();
+        int[] room = {MAX_REMEMBERED};
+        ReachableFrames.Graph graph =
+                n -> {
+                    fates.requireWanted();
+                    int[] children = known.get(n);
+                    if (children == null) {
+                        children = damaged.get(n) ? new int[0] : children(n);
+                        if (children.length > 0 && children.length <= room[0]) {
+                            room[0] -= children.length + NODE_AS_CHILDREN;
+                            known.put(n, children);
+                        }
+                    }
+                    return children;
+                };
+        BucketCostEstimator costs = new BucketCostEstimator(index, home);
+        GcPlan plan =
+                GcPlan.of(
+                        roots,
+                        end,
+                        n -> gone.get(n) ? 0 : files.bytes(index.get(n)),
+                        graph,
+                        damaged,
+                        fossilsNow,
+                        stateNow,
+                        order,
+                        standing,
+                        fates,
+                        costs::add);
+        return costs.of(plan.and(files.around(index, end, gone, home)));
+    }
+
+    private synchronized void beginWork() {
+        if (working) {
+            throw new IllegalStateException("A mark or sweep of this store is under way");
+        }
+        working = true;
+    }
+
+    private synchronized void endWork() {
+        working = false;
+    }
+}

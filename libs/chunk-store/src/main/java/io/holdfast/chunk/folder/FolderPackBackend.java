@@ -1,0 +1,204 @@
+package io.holdfast.chunk.folder;
+
+import io.holdfast.chunk.FrameKind;
+import java.io.IOException;
+import java.io.RandomAccessFile;
+import java.nio.file.DirectoryIteratorException;
+import java.nio.file.DirectoryStream;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.SortedSet;
+import java.util.concurrent.TimeUnit;
+
+/**
+ * The backend for packs in a store's folder {@code packs}: one file for each pack, and one for each index. What is dropped of a pack
+ * becomes a hole of its file.
+ */
+final class FolderPackBackend implements PackBackend {
+    static final String PACKS = "packs";
+
+    private final Path packs;
+    private final DiskIo disk;
+    private final PackReaders readers;
+    private final NodeReadAhead nodes;
+
+    /** The home in a store's folder, which need not exist; touches no file. */
+    FolderPackBackend(Path folder, DiskIo disk) {
+        this.packs = folder.resolve(PACKS);
+        this.disk = disk;
+        this.readers = new PackReaders(packs);
+        this.nodes = new NodeReadAhead(readers::read, System::nanoTime);
+    }
+
+    /** Makes the folders that are absent, each name durable before anything is put below it. */
+    void create() throws IOException {
+        create(packs.toAbsolutePath());
+    }
+
+    private void create(Path path) throws IOException {
+        Path parent = path.getParent();
+        if (!Files.isDirectory(path) && parent != null) {
+            create(parent);
+            Files.createDirectory(path);
+            disk.syncFolder(parent);
+        }
+    }
+
+    /** Removes what a dead process was about to put in the place of a file. The caller has the store's lock. */
+    void removeTemporary() throws IOException {
+        List<Path> left = new ArrayList<>();
+        try (DirectoryStream<Path> files =
+                Files.newDirectoryStream(packs, "*" + DiskIo.TEMPORARY)) {
+            for (Path file : files) {
+                if (PackFormat.sequence(file, ".pack" + DiskIo.TEMPORARY).isPresent()
+                        || PackFormat.sequence(file, PackLocationMaps.SUFFIX + DiskIo.TEMPORARY)
+                                .isPresent()
+                        || PackFormat.sequence(file, ".idx" + DiskIo.TEMPORARY).isPresent()) {
+                    left.add(file);
+                }
+            }
+        } catch (DirectoryIteratorException e) {
+            throw e.getCause();
+        }
+        for (Path file : left) {
+            Files.deleteIfExists(file);
+        }
+    }
+
+    @Override
+    public Appender appendTo(int pack, long length) throws IOException {
+        return disk.append(packFile(pack), length);
+    }
+
+    @Override
+    public void syncNames() throws IOException {
+        disk.syncFolder(packs);
+    }
+
+    @Override
+    public void seal(int pack, byte[] index) throws IOException {
+        disk.replace(indexFile(pack), index);
+    }
+
+    @Override
+    public byte[] index(int pack) throws IOException {
+        return Files.readAllBytes(indexFile(pack));
+    }
+
+    @Override
+    public byte[] indexEnd(int pack, int bytes) throws IOException {
+        try (Reader file = new OpenFile(new RandomAccessFile(indexFile(pack).toFile(), "r"))) {
+            long length = file.bytes();
+            byte[] end = new byte[(int) Math.min(bytes, length)];
+            file.read(length - end.length, end, end.length);
+            return end;
+        }
+    }
+
+    @Override
+    public void read(int pack, long offset, byte[] target) throws IOException {
+        readers.read(pack, offset, target);
+    }
+
+    @Override
+    public void read(ChunkIndex.Located at, byte[] record, byte[] frame) throws IOException {
+        NodeReadAhead.Packs from = at.kind() == FrameKind.NODE ? nodes::read : readers::read;
+        from.read(at.pack(), at.offset() - record.length, record);
+        from.read(at.pack(), at.offset(), frame);
+    }
+
+    /** Reads a NODE frame, or its record header. */
+    void readNode(int pack, long offset, byte[] target) throws IOException {
+        nodes.read(pack, offset, target);
+    }
+
+    @Override
+    public void refresh() throws IOException {
+        readers.reopenAll();
+    }
+
+    @Override
+    public Reader open(int pack) throws IOException {
+        return new OpenFile(new RandomAccessFile(packFile(pack).toFile(), "r"));
+    }
+
+    @Override
+    public SortedSet<Integer> packs() throws IOException {
+        return PackFormat.sequences(packs, ".pack");
+    }
+
+    @Override
+    public SortedSet<Integer> indexes() throws IOException {
+        return PackFormat.sequences(packs, ".idx");
+    }
+
+    @Override
+    public long bytes(int pack) throws IOException {
+        return Files.size(packFile(pack));
+    }
+
+    @Override
+    public long writtenMicros(int pack) throws IOException {
+        return Files.getLastModifiedTime(packFile(pack)).to(TimeUnit.MICROSECONDS);
+    }
+
+    @Override
+    public void drop(int pack) throws IOException {
+        Files.deleteIfExists(packFile(pack));
+        readers.reopen(pack);
+    }
+
+    @Override
+    public void keepOnly(int pack, List<ByteRange> stretches) throws IOException {
+        disk.keepOnly(packFile(pack), stretches);
+        readers.reopen(pack);
+    }
+
+    @Override
+    public String name() {
+        return packs.toString();
+    }
+
+    @Override
+    public String packName(int pack) {
+        return packFile(pack).toString();
+    }
+
+    @Override
+    public String indexName(int pack) {
+        return indexFile(pack).toString();
+    }
+
+    private Path packFile(int pack) {
+        return readers.path(pack);
+    }
+
+    private Path indexFile(int pack) {
+        return packs.resolve(PackFormat.indexName(pack));
+    }
+
+    @Override
+    public void close() throws IOException {
+        readers.close();
+    }
+
+    private record OpenFile(RandomAccessFile file) implements Reader {
+        @Override
+        public long bytes() throws IOException {
+            return file.length();
+        }
+
+        @Override
+        public void read(long offset, byte[] target, int length) throws IOException {
+            file.seek(offset);
+            file.readFully(target, 0, length);
+        }
+
+        @Override
+        public void close() throws IOException {
+            file.close();
+        }
+    }
+}

@@ -1,0 +1,56 @@
+package io.holdfast.chunk.folder;
+
+import java.util.BitSet;
+
+/**
+ * Maps the rows of a table to frame numbers. A frame keeps its number while its store is open, and a table that is
+ * written after a sweep has no rows for what the sweep removed: those numbers are gaps. Immutable.
+ */
+final class FrameNumbering {
+    private final int first;
+
+    /** A bit for each gap, from {@link #first} up to the last gap. */
+    private final long[] gaps;
+
+    /** How many rows stand before each word of {@link #gaps}, and before what follows the last one. */
+    private final int[] rowsBefore;
+
+    /** @param gaps counted from {@code first} */
+    FrameNumbering(int first, BitSet gaps) {
+        this.first = first;
+        this.gaps = gaps.toLongArray();
+        this.rowsBefore = new int[this.gaps.length + 1];
+        for (int word = 0; word < this.gaps.length; word++) {
+            rowsBefore[word + 1] = rowsBefore[word] + Long.bitCount(~this.gaps[word]);
+        }
+    }
+
+    /** The first number, which may be a gap. */
+    int first() {
+        return first;
+    }
+
+    boolean isGap(int number) {
+        int at = number - first;
+        return at >>> 6 < gaps.length && (gaps[at >>> 6] >>> at & 1) != 0;
+    }
+
+    /** The place of a number's row; for a gap, of the next row. */
+    int place(int number) {
+        int at = number - first;
+        int word = at >>> 6;
+        return word >= gaps.length
+                ? rowsBefore[gaps.length] + at - Long.SIZE * gaps.length
+                : rowsBefore[word] + Long.bitCount(~gaps[word] & (1L << at) - 1);
+    }
+
+    /** The number of the row at a place. */
+    int number(int place) {
+        if (place >= rowsBefore[gaps.length]) {
+            return first + Long.SIZE * gaps.length + place - rowsBefore[gaps.length];
+        }
+        int word = BinarySearch.first(0, gaps.length, w -> rowsBefore[w + 1] > place);
+        long bit = Long.expand(1L << place - rowsBefore[word], ~gaps[word]);
+        return first + Long.SIZE * word + Long.numberOfTrailingZeros(bit);
+    }
+}

@@ -1,0 +1,402 @@
+package io.holdfast.chunk.folder;
+
+import io.holdfast.chunk.FrameKind;
+import java.io.Closeable;
+import java.io.IOException;
+import java.lang.foreign.MemorySegment;
+import java.lang.foreign.ValueLayout;
+import java.nio.ByteBuffer;
+import java.nio.ByteOrder;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.Arrays;
+import java.util.BitSet;
+import java.util.List;
+import java.util.UUID;
+
+/**
+ * A run, {@code index/0000000001-0000000042.run}: a table of frames in a file, which says what the indexes of these
+ * packs say, and where each id stands. Written once, and read through a mapping.
+ *
+ * <p>The rows are sorted by the high 39 bits of their salted hash, and that order is cut into buckets of about 16. A
+ * look-up reads one bucket of the filter, which has 16 more bits of each hash: they turn away all but one in 4,000 of the
+ * ids that are absent. Only then it reads a place and a row. The filter takes 2.5 bytes a frame and should stay in
+ * memory; the other 52 bytes need not.
+ *
+ * <p>Every answer is made of bytes that were checked for this answer, also "it is not here". So opening reads the summary
+ * alone, and what rots later is found as well. Checks are {@link IdWords#mix} over the salt, the place and the bytes.
+ *
+ * <p>Layout, version 1; numbers are big-endian:
+ *
+ * <pre>
+ * bytes        what
+ * 48 n         rows, in the order of the log: 32 id, 4 pack, 4 offset, 4 shape ({@link Row}), 4 check
+ * 8 (n/16+2)   buckets: 4 where it begins among the sorted, 4 check of that, its end and its marks; then n, 0
+ * 2 n          marks, sorted: the low 16 of the 39 bits
+ * 4 n          places of the rows, sorted: 1 the other bytes XORed, 3 place
+ * s            summary: 4 magic "HFRN", 4 version, 16 store incarnation, 8 salt, 4 number of packs;
+ *              for each pack a {@link Listing}: 4 + 4 + 8 + 8 + 8 + 8;
+ *              the places of PIECE frames, then of damaged frames: each 4 length, and a BitSet's bytes
+ * 8            4 s, 4 CRC-32C of the summary
+ * </pre>
+ */
+final class IndexRunFile implements FrameTable {
+    private static final int MAGIC = 0x4846524e;
+    private static final int VERSION = 1;
+    private static final int ROW_BYTES = 48;
+    private static final int LISTING_BYTES = 40;
+    private static final int PLACE_BITS = 24;
+    private static final int PLACES = 1 << PLACE_BITS;
+    private static final int MOST_SUMMARY_BYTES = 64 << 20;
+
+    private static final ValueLayout.OfLong LONG =
+            ValueLayout.JAVA_LONG_UNALIGNED.withOrder(ByteOrder.BIG_ENDIAN);
+    private static final ValueLayout.OfInt INT =
+            ValueLayout.JAVA_INT_UNALIGNED.withOrder(ByteOrder.BIG_ENDIAN);
+    private static final ValueLayout.OfChar CHAR =
+            ValueLayout.JAVA_CHAR_UNALIGNED.withOrder(ByteOrder.BIG_ENDIAN);
+
+    /**
+     * What a run was made from: one pack and its index.
+     *
+     * @param frames that the index lists
+     * @param frameBytes of them
+     * @param packBytes the length of the pack as its index has it
+     * @param fileBytes the length that the pack had
+     * @param digest of the index, see {@link PackIndexFile#digest}
+     */
+    record Listing(
+            int pack, int frames, long frameBytes, long packBytes, long fileBytes, long digest) {
+        static Listing of(
+                int pack,
+                List<PackIndexFile.Entry> all,
+                long packBytes,
+                long fileBytes,
+                long digest) {
+            long frameBytes = all.stream().mapToLong(PackIndexFile.Entry::frameBytes).sum();
+            return new Listing(pack, all.size(), frameBytes, packBytes, fileBytes, digest);
+        }
+    }
+
+    /** What a run says of itself; {@code pieces} and {@code damaged} are places of rows. */
+    record Summary(
+            UUID incarnation, long salt, List<Listing> packs, BitSet pieces, BitSet damaged) {}
+
+    private final Path path;
+    private final MappedFile file;
+    private final Summary summary;
+    private final long salt;
+    private final int size;
+    private final int buckets;
+    private final long bucketsAt;
+    private final long marksAt;
+    private final long placesAt;
+
+    private IndexRunFile(Path path, MappedFile file) throws IOException {
+        this.path = path;
+        this.file = file;
+        long end = file.inOrder().byteSize() - 8;
+        int length = end < 0 ? -1 : file.atRandom().get(INT, end);
+        require(length >= 0 && length <= Math.min(end, MOST_SUMMARY_BYTES), "it is cut short");
+        byte[] bytes = file.inOrder().asSlice(end - length, length).toArray(ValueLayout.JAVA_BYTE);
+        int crc = file.atRandom().get(INT, end + 4);
+        require(PackFormat.crc(bytes, 0, length) == crc, "its summary is damaged");
+        this.summary = summary(ByteBuffer.wrap(bytes));
+        long rows = summary.packs.stream().mapToLong(Listing::frames).sum();
+        this.salt = summary.salt;
+        this.size = (int) rows;
+        this.buckets = buckets(size);
+        this.bucketsAt = ROW_BYTES * rows;
+        this.marksAt = bucketsAt + 8L * (buckets + 1);
+        this.placesAt = marksAt + 2 * rows;
+        require(rows <= PLACES && placesAt + 4 * rows == end - length, "it has a wrong length");
+        require(Math.max(summary.pieces.length(), summary.damaged.length()) <= size, "it is odd");
+    }
+
+    /** Maps a run and reads its summary. @throws IOException that says why it is none */
+    static IndexRunFile open(Path path) throws IOException {
+        MappedFile file = MappedFile.of(path);
+        try {
+            return new IndexRunFile(path, file);
+        } catch (IOException | InternalError e) {
+            file.arena().close();
+            throw new IOException(e.getMessage(), e);
+        }
+    }
+
+    private static Summary summary(ByteBuffer in) throws IOException {
+        require(in.remaining() >= 36 && in.getInt() == MAGIC, "it is no run of an index");
+        require(in.getInt() == VERSION, "another release has written it, in another layout");
+        UUID incarnation = new UUID(in.getLong(), in.getLong());
+        long salt = in.getLong();
+        int count = in.getInt();
+        require(count > 0 && count <= in.remaining() / LISTING_BYTES, "it is odd");
+        List<Listing> packs = new ArrayList<>();
+        for (int i = 0; i < count; i++) {
+            packs.add(
+                    new Listing(
+                            in.getInt(),
+                            in.getInt(),
+                            in.getLong(),
+                            in.getLong(),
+                            in.getLong(),
+                            in.getLong()));
+            Listing one = packs.getLast();
+            require(one.frames >= 0 && one.packBytes >= PackFormat.HEADER_BYTES, "it is odd");
+        }
+        return new Summary(incarnation, salt, packs, bits(in), bits(in));
+    }
+
+    private static BitSet bits(ByteBuffer in) throws IOException {
+        int length = in.remaining() < 4 ? -1 : in.getInt();
+        require(length >= 0 && length <= in.remaining(), "it is odd");
+        byte[] bytes = new byte[length];
+        in.get(bytes);
+        return BitSet.valueOf(bytes);
+    }
+
+    private static void require(boolean sound, String otherwise) throws IOException {
+        if (!sound) {
+            throw new IOException(otherwise);
+        }
+    }
+
+    Path path() {
+        return path;
+    }
+
+    Summary summary() {
+        return summary;
+    }
+
+    /** Asks the kernel for the filter: in one go that takes a fraction of what its pages take one by one. */
+    void loadFilter() {
+        try {
+            file.inOrder().asSlice(bucketsAt, placesAt - bucketsAt).load();
+        } catch (InternalError e) {
+            // A page cannot be read: the first look-up that needs it has the run made again.
+        }
+    }
+
+    @Override
+    public int size() {
+        return size;
+    }
+
+    @Override
+    public Row row(int place) {
+        return row(file.inOrder(), place);
+    }
+
+    private Row row(MemorySegment bytes, int place) {
+        long at = (long) ROW_BYTES * place;
+        IdWords key =
+                new IdWords(
+                        bytes.get(LONG, at),
+                        bytes.get(LONG, at + 8),
+                        bytes.get(LONG, at + 16),
+                        bytes.get(LONG, at + 24));
+        Row row =
+                new Row(
+                        key,
+                        bytes.get(INT, at + 32),
+                        bytes.get(INT, at + 36),
+                        bytes.get(INT, at + 40));
+        if (check(row, key.hash(salt), place) != bytes.get(INT, at + 44)) {
+            throw rotten(at);
+        }
+        return row;
+    }
+
+    @Override
+    public int find(IdWords key, int end) {
+        MemorySegment bytes = file.atRandom();
+        long sought = sortKey(key.hash(salt), 0);
+        int bucket = bucket(sought, buckets);
+        long at = bucketsAt + 8L * bucket;
+        int from = bytes.get(INT, at);
+        int to = bytes.get(INT, at + 8);
+        if (from < 0 || from > to || to > size) {
+            throw rotten(at);
+        }
+        long check = checkOfBucket(salt, bucket, from, to);
+        int found = -1;
+        for (int i = from; i < to; i++) {
+            char mark = bytes.get(CHAR, marksAt + 2L * i);
+            check = IdWords.mix(check, mark);
+            if (mark == mark(sought)) {
+                found = Math.max(found, candidate(i, key, sought, end));
+            }
+        }
+        if ((int) (check >>> 32) != bytes.get(INT, at + 4)) {
+            throw rotten(at);
+        }
+        return found;
+    }
+
+    /** The place of the i-th of the sorted rows. */
+    private int place(int i) {
+        long at = placesAt + 4L * i;
+        int stored = file.atRandom().get(INT, at);
+        int place = stored & PLACES - 1;
+        if (stored != withParity(place) || place >= size) {
+            throw rotten(at);
+        }
+        return place;
+    }
+
+    /** The place of the i-th of the sorted rows, if it is one that {@link #find} looks for; else -1. */
+    private int candidate(int i, IdWords key, long sought, int end) {
+        int place = place(i);
+        Row row = row(file.atRandom(), place);
+        long its = sortKey(row.key().hash(salt), 0);
+        if (mark(its) != mark(sought) || bucket(its, buckets) != bucket(sought, buckets)) {
+            throw rotten(placesAt + 4L * i);
+        }
+        return place < end && !row.damaged() && row.key().equals(key) ? place : -1;
+    }
+
+    private CorruptTable rotten(long at) {
+        return new CorruptTable("it is damaged near offset " + at);
+    }
+
+    /** Whoever reads on gets an {@link IllegalStateException}. */
+    @Override
+    public void close() {
+        file.arena().close();
+    }
+
+    private static int buckets(int rows) {
+        return rows / 16 + 1;
+    }
+
+    private static long sortKey(long hash, int place) {
+        return hash >>> 1 & -PLACES | place;
+    }
+
+    private static int bucket(long sortKey, int buckets) {
+        return (int) ((sortKey >>> 40) * buckets >>> 23);
+    }
+
+    private static char mark(long sortKey) {
+        return (char) (sortKey >>> PLACE_BITS);
+    }
+
+    private static int withParity(int place) {
+        return (place ^ place >>> 8 ^ place >>> 16) << PLACE_BITS | place;
+    }
+
+    private static int check(Row row, long hash, int place) {
+        long check = IdWords.mix(IdWords.mix(hash, place), row.pack());
+        return (int) (IdWords.mix(IdWords.mix(check, row.offset()), row.shape()) >>> 32);
+    }
+
+    private static long checkOfBucket(long salt, int bucket, int from, int to) {
+        return IdWords.mix(IdWords.mix(IdWords.mix(salt, bucket), from), to);
+    }
+
+    /** Writes a run: is given all rows, then finished. Takes 8 bytes of heap for each row. For one thread. */
+    static final class Writer implements Closeable {
+        /** Unwritten pages count as memory, and hold up the fsyncs of packs. */
+        private static final int SYNC_BYTES = 32 << 20;
+
+        private final PackBackend.Appender file;
+        private final Summary summary;
+        private final long[] sorted;
+        private final ByteBuffer buffer = ByteBuffer.allocate(64 << 10);
+        private int rows;
+        private int unsynced;
+
+        /** @param file empty; is closed with this writer */
+        Writer(PackBackend.Appender file, UUID incarnation, long salt, List<Listing> packs) {
+            this.file = file;
+            this.summary = new Summary(incarnation, salt, packs, new BitSet(), new BitSet());
+            this.sorted = new long[packs.stream().mapToInt(Listing::frames).sum()];
+        }
+
+        void add(Row row) throws IOException {
+            IdWords key = row.key();
+            long hash = key.hash(summary.salt);
+            room().putLong(key.a()).putLong(key.b()).putLong(key.c()).putLong(key.d());
+            room().putInt(row.pack()).putInt(row.offset()).putInt(row.shape());
+            room().putInt(check(row, hash, rows));
+            if (row.kind() == FrameKind.PIECE) {
+                summary.pieces.set(rows);
+            }
+            if (row.damaged()) {
+                summary.damaged.set(rows);
+            }
+            sorted[rows] = sortKey(hash, rows);
+            rows++;
+        }
+
+        /** Writes the rest, and fsyncs. */
+        void finish() throws IOException {
+            require(rows == sorted.length, "its packs list another number of frames");
+            Arrays.sort(sorted);
+            int buckets = buckets(rows);
+            int to = 0;
+            for (int bucket = 0; bucket < buckets; bucket++) {
+                int from = to;
+                while (to < rows && bucket(sorted[to], buckets) == bucket) {
+                    to++;
+                }
+                long check = checkOfBucket(summary.salt, bucket, from, to);
+                for (int i = from; i < to; i++) {
+                    check = IdWords.mix(check, mark(sorted[i]));
+                }
+                room().putInt(from).putInt((int) (check >>> 32));
+            }
+            room().putInt(rows).putInt(0);
+            for (long key : sorted) {
+                room().putChar(mark(key));
+            }
+            for (long key : sorted) {
+                room().putInt(withParity((int) key & PLACES - 1));
+            }
+            flush();
+            byte[] end = summaryBytes();
+            file.write(end, 0, end.length);
+            file.sync();
+        }
+
+        private byte[] summaryBytes() {
+            byte[] pieces = summary.pieces.toByteArray();
+            byte[] damaged = summary.damaged.toByteArray();
+            int length = 44 + LISTING_BYTES * summary.packs.size() + pieces.length + damaged.length;
+            ByteBuffer out = ByteBuffer.allocate(length + 8).putInt(MAGIC).putInt(VERSION);
+            out.putLong(summary.incarnation.getMostSignificantBits());
+            out.putLong(summary.incarnation.getLeastSignificantBits());
+            out.putLong(summary.salt).putInt(summary.packs.size());
+            for (Listing one : summary.packs) {
+                out.putInt(one.pack).putInt(one.frames).putLong(one.frameBytes);
+                out.putLong(one.packBytes).putLong(one.fileBytes).putLong(one.digest);
+            }
+            out.putInt(pieces.length).put(pieces).putInt(damaged.length).put(damaged);
+            return out.putInt(length).putInt(PackFormat.crc(out.array(), 0, length)).array();
+        }
+
+        /** The buffer, with room for a row. */
+        private ByteBuffer room() throws IOException {
+            if (buffer.remaining() < ROW_BYTES) {
+                flush();
+            }
+            return buffer;
+        }
+
+        private void flush() throws IOException {
+            file.write(buffer.array(), 0, buffer.position());
+            unsynced += buffer.position();
+            buffer.clear();
+            if (unsynced >= SYNC_BYTES) {
+                file.sync();
+                unsynced = 0;
+            }
+        }
+
+        @Override
+        public void close() throws IOException {
+            file.close();
+        }
+    }
+}

@@ -1,0 +1,45 @@
+package io.holdfast.chunk.folder;
+
+import io.holdfast.chunk.LegacyFormatMessage;
+import io.holdfast.chunk.StoreException;
+import java.io.IOException;
+import java.io.InputStream;
+import java.nio.ByteBuffer;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.SortedSet;
+
+/** Recognises a store of format 1 by its first pack: the file {@code STORE} is the same in format 2. */
+public final class LegacyStoreDetector {
+    /** "HFPK", and version 1. */
+    private static final long PACK_BEGINNING = 0x4846504b_00000001L;
+
+    private LegacyStoreDetector() {}
+
+    /** Refuses a store of format 1, and only reads. One that cannot be read passes: opening it reports that. */
+    public static void refuse(Path folder) throws StoreException.Corrupt {
+        if (isIn(folder.resolve(FolderPackBackend.PACKS))) {
+            throw new StoreException.Corrupt(LegacyFormatMessage.refusal("The store " + folder));
+        }
+    }
+
+    private static boolean isIn(Path packs) {
+        try {
+            SortedSet<Integer> all = PackFormat.sequences(packs, ".pack");
+            return !all.isEmpty() && isOfFormatOne(packs.resolve(PackFormat.packName(all.first())));
+        } catch (IOException unreadable) {
+            return false;
+        }
+    }
+
+    private static boolean isOfFormatOne(Path pack) throws IOException {
+        try (InputStream in = Files.newInputStream(pack)) {
+            byte[] bytes = in.readNBytes(PackFormat.HEADER_BYTES);
+            ByteBuffer header = ByteBuffer.wrap(bytes);
+            int crcAt = PackFormat.HEADER_BYTES - Integer.BYTES;
+            return bytes.length == PackFormat.HEADER_BYTES
+                    && header.getLong(0) == PACK_BEGINNING
+                    && header.getInt(crcAt) == PackFormat.crc(bytes, 0, crcAt);
+        }
+    }
+}

@@ -1,0 +1,153 @@
+package io.holdfast.chunk.folder;
+
+import io.holdfast.chunk.FrameKind;
+import io.holdfast.chunk.folder.PackBackend.ByteRange;
+import java.io.IOException;
+import java.io.RandomAccessFile;
+import java.nio.file.FileStore;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.HashMap;
+import java.util.Map;
+import java.util.Optional;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Bounds the cost of walking manifests that only the bucket has. A client chooses the order of its nodes, and can make each
+ * one miss the {@link BucketCache}. So once as many nodes of a pack were missed as the pack has blocks, all of them are
+ * read in order into a sparse file without a name. In whatever order, a walk then reads each pack about twice.
+ *
+ * <p>The file takes half of the disk's free room at most, and goes when it is no longer used. Thread-safe; nobody waits here for
+ * another one's request.
+ */
+final class ManifestNodeCache {
+    private final Path folder;
+    private final PackBackend home;
+    private final Map<Integer, Integer> misses = new HashMap<>();
+    private @Nullable Scratch scratch;
+    private boolean used;
+
+    private static final class Scratch {
+        final RandomAccessFile file;
+        final FileStore disk;
+
+        /** Where each pack begins in the file, once all its nodes are there. */
+        final Map<Integer, Long> starts = new HashMap<>();
+
+        long end;
+        long takenBytes;
+
+        /** A store may be read where it is mounted read-only. */
+        Scratch(Path folder) throws IOException {
+            Path name =
+                    Files.isWritable(folder)
+                            ? Files.createTempFile(folder, "nodes", DiskIo.TEMPORARY)
+                            : Files.createTempFile("holdfast-nodes", DiskIo.TEMPORARY);
+            file = DiskIo.unnamed(name);
+            try {
+                disk = Files.getFileStore(name.resolveSibling("."));
+            } catch (IOException e) {
+                file.close();
+                throw e;
+            }
+        }
+    }
+
+    /** @param folder on whose disk the file is to be */
+    ManifestNodeCache(Path folder, PackBackend home) {
+        this.folder = folder;
+        this.home = home;
+    }
+
+    /** Whether the nodes of a pack are here. */
+    synchronized boolean has(int pack) {
+        used = true;
+        return scratch != null && scratch.starts.containsKey(pack);
+    }
+
+    /** Reads a NODE frame, or its record header. @throws IOException also when its pack is not here */
+    synchronized void read(int pack, long offset, byte[] target) throws IOException {
+        Scratch open = scratch;
+        Long start = open == null ? null : open.starts.get(pack);
+        if (open == null || start == null) {
+            throw new IOException("Pack " + pack + " is not on the shelf");
+        }
+        open.file.seek(start + offset);
+        open.file.readFully(target);
+    }
+
+    /** Counts a node that the disk lacks, and fetches all nodes of its pack when that is due. */
+    void missed(PackLocationMap map) {
+        if (map.isInBucket() && !has(map.pack) && isDue(map)) {
+            try {
+                fetch(map);
+            } catch (IOException e) {
+                // Reads go on at the bucket, and tell of its trouble themselves.
+            }
+        }
+    }
+
+    /** Due again after as many more: there may have been no room. */
+    private synchronized boolean isDue(PackLocationMap map) {
+        long blocks = Math.ceilDiv(map.stored.bytes(), BucketCache.BLOCK_BYTES);
+        return misses.merge(map.pack, 1, Integer::sum) % (blocks + 1) == 0;
+    }
+
+    private void fetch(PackLocationMap map) throws IOException {
+        Optional<ByteRanges> nodes =
+                PackIndexFile.stretches(
+                        home.index(map.pack),
+                        home.indexName(map.pack),
+                        kind -> kind == FrameKind.NODE);
+        if (nodes.isEmpty()) {
+            return;
+        }
+        Scratch open;
+        long start;
+        synchronized (this) {
+            open = scratch != null ? scratch : new Scratch(folder);
+            scratch = open;
+            long bytes =
+                    (long) UploadBacklog.BLOCK_BYTES
+                            * nodes.get().blocks(UploadBacklog.BLOCK_BYTES);
+            if (open.takenBytes + bytes > open.disk.getUsableSpace() - bytes) {
+                return;
+            }
+            start = open.end;
+            open.end +=
+                    Math.ceilDiv(map.length, UploadBacklog.BLOCK_BYTES) * UploadBacklog.BLOCK_BYTES;
+            open.takenBytes += bytes;
+        }
+        for (ByteRange part : nodes.get().all()) {
+            for (long at = part.from(); at < part.to(); at += BucketCache.SPAN_BYTES) {
+                byte[] bytes = new byte[(int) Math.min(BucketCache.SPAN_BYTES, part.to() - at)];
+                home.read(map.pack, at, bytes);
+                synchronized (this) {
+                    used = true;
+                    open.file.seek(start + at);
+                    open.file.write(bytes);
+                }
+            }
+        }
+        synchronized (this) {
+            open.starts.put(map.pack, start);
+        }
+    }
+
+    /** Gives the room back if no node was asked for since the last call. */
+    synchronized void clearIfIdle() throws IOException {
+        if (!used) {
+            clear();
+        }
+        used = false;
+    }
+
+    synchronized void clear() throws IOException {
+        Scratch open = scratch;
+        scratch = null;
+        misses.clear();
+        if (open != null) {
+            open.file.close();
+        }
+    }
+}

@@ -1,0 +1,48 @@
+package io.holdfast.chunk.folder;
+
+import static java.nio.charset.StandardCharsets.ISO_8859_1;
+
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+
+/**
+ * Goes once through the packs that were sent before the bucket was seen to have object lock, newest first, and has their backups
+ * locked. The file {@value #FILE} has the next pack, or 0 at the end; without it, all is gone through again. For one thread.
+ */
+final class ObjectLockBackfill {
+    static final String FILE = BucketAttachment.FILE + ".catchup";
+
+    private static final int PACKS_A_ROUND = 64;
+
+    private final Path file;
+    private final DiskIo disk;
+    private final BucketPackBackend home;
+    private final DeferredObjectLocks locks;
+    private int next;
+
+    ObjectLockBackfill(Path folder, DiskIo disk, BucketPackBackend home, DeferredObjectLocks locks)
+            throws IOException {
+        this.file = folder.resolve(FILE);
+        this.disk = disk;
+        this.home = home;
+        this.locks = locks;
+        String saved = Files.exists(file) ? Files.readString(file, ISO_8859_1).strip() : "";
+        this.next = saved.matches("[0-9]{1,9}") ? Integer.parseInt(saved) : Integer.MAX_VALUE;
+    }
+
+    boolean isDone() {
+        return next == 0;
+    }
+
+    /** Only for a bucket that has object lock. */
+    void goOn() throws IOException {
+        int from = Math.min(next, home.backlog.highestSent());
+        int to = Math.max(0, from - PACKS_A_ROUND);
+        for (int pack = from; pack > to; pack--) {
+            locks.addIfLocked(pack, home.clock.instant());
+        }
+        disk.replace(file, (to + "\n").getBytes(ISO_8859_1));
+        next = to;
+    }
+}

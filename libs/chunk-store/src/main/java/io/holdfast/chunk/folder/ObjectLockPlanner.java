@@ -1,0 +1,166 @@
+package io.holdfast.chunk.folder;
+
+import io.holdfast.chunk.ChunkId;
+import io.holdfast.chunk.Frame;
+import io.holdfast.chunk.FrameKind;
+import io.holdfast.chunk.FrameSet;
+import io.holdfast.chunk.MarkQueue;
+import io.holdfast.chunk.PieceHeader;
+import io.holdfast.chunk.StoreException;
+import java.io.IOException;
+import java.time.Duration;
+import java.time.Instant;
+import java.util.ArrayList;
+import java.util.BitSet;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+
+/**
+ * Finds out which packs the locked pieces of a store need, and until when. A lock ends at a round time, up to an
+ * eighth of its length and at most a week later than it must. So many backups in a row ask for the same time, and
+ * what they share is walked, and locked in the bucket, once for all of them. A walk keeps frames by number,
+ * however a client has nested them.
+ *
+ * <p>Nodes that only the bucket has take a request each, and a thief chooses how many there are. So no walk reads more than
+ * {@value #FAR_READS} of them at a time, nor more than {@value #STEPS} others. For one thread.
+ */
+final class ObjectLockPlanner {
+    private static final Duration LONGEST_STEP = Duration.ofDays(7);
+    private static final int MAX_REMEMBERED = 4;
+    private static final int FAR_READS = 32;
+
+    /** Of small nodes on the disk: some seconds. */
+    private static final int STEPS = 1 << 17;
+
+    /** Is told of a pack that is needed until a time, in seconds since 1970. */
+    interface LockListener {
+        void until(int pack, long seconds) throws IOException;
+    }
+
+    private final ChunkIndex index;
+    private final FolderGcExecutor.Reader reader;
+    private final PackBackend home;
+
+    /** For the last few times: the nodes below which all is needed until then already. */
+    private final Map<Long, FrameSet> walked = new LinkedHashMap<>();
+
+    ObjectLockPlanner(ChunkIndex index, FolderGcExecutor.Reader reader, PackBackend home) {
+        this.index = index;
+        this.reader = reader;
+        this.home = home;
+    }
+
+    /** When a lock ends in the bucket that began at that time, in seconds since 1970. */
+    static long until(long beganMicros, Duration lock) {
+        long step = Math.clamp(lock.toSeconds() / 8, 1, LONGEST_STEP.toSeconds());
+        return Math.ceilDiv(Math.ceilDiv(beganMicros, 1_000_000) + lock.toSeconds(), step) * step;
+    }
+
+    /**
+     * Tells what the pieces in a sealed pack need. A lock counts from the pack's last write, as the collector's does.
+     *
+     * @return false when that was only a part: {@link #walks} has the rest
+     */
+    boolean find(int pack, LockListener needed) throws IOException {
+        boolean all = true;
+        for (Walk walk : walks(pack)) {
+            all &= walk.goOn(needed);
+        }
+        return all;
+    }
+
+    /** One for each locked piece in a sealed pack; none has begun. */
+    List<Walk> walks(int pack) throws IOException {
+        List<Walk> walks = new ArrayList<>();
+        List<PackIndexFile.Entry> entries =
+                PackIndexFile.parse(home.index(pack), home.indexName(pack))
+                        .map(PackIndexFile.Content::entries)
+                        .orElse(List.of());
+        for (PackIndexFile.Entry entry : entries) {
+            if (entry.kind() != FrameKind.PIECE) {
+                continue;
+            }
+            PieceHeader piece;
+            try {
+                piece = PieceHeader.parse(reader.read(entry.id()));
+            } catch (StoreException.Missing | StoreException.Corrupt e) {
+                continue; // swept; or put back into a later pack, and found there
+            }
+            Duration lock = FolderGcExecutor.lock(piece);
+            if (!piece.part() && !lock.isZero()) {
+                walks.add(new Walk(pack, piece.root(), until(home.writtenMicros(pack), lock)));
+            }
+        }
+        return walks;
+    }
+
+    /** Through the manifest of one piece. */
+    final class Walk {
+        private final int pack;
+        private final ChunkId root;
+        private final long until;
+        private final FrameSet seen = new FrameSet();
+        private final MarkQueue waiting = new MarkQueue();
+        private final BitSet packs = new BitSet();
+        private final BitSet told = new BitSet();
+
+        private Walk(int pack, ChunkId root, long until) {
+            this.pack = pack;
+            this.root = root;
+            this.until = until;
+            packs.set(pack);
+        }
+
+        boolean isLockedAt(Instant time) {
+            return until > time.getEpochSecond();
+        }
+
+        /** Tells of more packs. After a failure it goes on where it was. @return whether that was all */
+        boolean goOn(LockListener needed) throws IOException {
+            FrameSet known = walked.getOrDefault(until, new FrameSet());
+            reach(root, known);
+            for (int steps = 0; steps < STEPS && !waiting.isEmpty(); ) {
+                int number = waiting.next();
+                try {
+                    ChunkIndex.Located at = index.get(number);
+                    steps += home.isFar(at) ? STEPS / FAR_READS : 1 + at.frameBytes() / 512;
+                    byte[] node = reader.read(at.id());
+                    Frame.parse(node, 0, node.length).children().forEach(id -> reach(id, known));
+                } catch (StoreException.Missing | StoreException.Corrupt e) {
+                    // Nobody knows what is below a damaged node: it may be anywhere.
+                    home.packs().headSet(pack).forEach(packs::set);
+                } catch (IOException | RuntimeException e) {
+                    waiting.add(number);
+                    throw e;
+                }
+            }
+            packs.andNot(told);
+            for (int one = packs.nextSetBit(0); one >= 0; one = packs.nextSetBit(one + 1)) {
+                needed.until(one, until);
+                told.set(one);
+            }
+            if (!waiting.isEmpty()) {
+                return false;
+            }
+            known.addAll(seen);
+            seen.clear();
+            walked.remove(until);
+            walked.put(until, known);
+            if (walked.size() > MAX_REMEMBERED) {
+                walked.remove(walked.keySet().iterator().next());
+            }
+            return true;
+        }
+
+        private void reach(ChunkId id, FrameSet known) {
+            ChunkIndex.Located at = index.locate(id);
+            if (at != null && !known.contains(at.number()) && !seen.contains(at.number())) {
+                packs.set(at.pack());
+                if (at.kind() == FrameKind.NODE && seen.add(at.number())) {
+                    waiting.add(at.number());
+                }
+            }
+        }
+    }
+}

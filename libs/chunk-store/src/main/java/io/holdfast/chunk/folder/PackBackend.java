@@ -1,0 +1,168 @@
+package io.holdfast.chunk.folder;
+
+import java.io.Closeable;
+import java.io.EOFException;
+import java.io.IOException;
+import java.nio.file.NoSuchFileException;
+import java.util.Arrays;
+import java.util.List;
+import java.util.SortedSet;
+
+/**
+ * The storage backend for packs: numbered byte sequences that grow until they are sealed with an index. A home knows nothing of frames.
+ * The index of all frames, pins, group commit, recovery and the proof of a piece stand above it, and are the same for every home.
+ *
+ * <pre>
+ * append to the tail   appendTo         the bytes are durable after Appender.sync,
+ *                                       a new pack as such after syncNames
+ * seal                 seal             durable on return
+ * read a range         read, open       sees all that was appended, durable or not
+ * list                 packs, indexes
+ * drop                 keepOnly         a part of a pack; durable on return
+ *                      drop             a whole pack; durable after syncNames
+ * </pre>
+ *
+ * <p>Packs are numbered from 1. A home is thread-safe, and an interrupt of one caller must not disturb
+ * another. The store tells a home's failures apart by {@link #isFull}, {@link #isLost} and {@link
+ * NotOpened}. Every adapter passes {@code PackBackendContractTest}.
+ */
+interface PackBackend extends Closeable {
+    /** Opens a pack to write at its end, which is set to {@code length}; creates the pack if absent. */
+    Appender appendTo(int pack, long length) throws IOException;
+
+    /**
+     * Makes durable which packs there are.
+     *
+     * @throws NotOpened when the home has not even tried
+     */
+    void syncNames() throws IOException;
+
+    /**
+     * Gives a synced pack its index; nobody appends to the pack after that. A sweep seals a pack again,
+     * with a shorter index. A failure leaves the old index or the new one, never a part.
+     */
+    void seal(int pack, byte[] index) throws IOException;
+
+    /** The index that a pack was last sealed with. */
+    byte[] index(int pack) throws IOException;
+
+    /** The last bytes of a pack's index, or all of a shorter one. Opening asks this of every pack. */
+    default byte[] indexEnd(int pack, int bytes) throws IOException {
+        byte[] index = index(pack);
+        return Arrays.copyOfRange(index, Math.max(0, index.length - bytes), index.length);
+    }
+
+    /**
+     * Fills {@code target} with a pack's bytes from {@code offset} on. The home may keep the pack open for
+     * the next read.
+     *
+     * @throws IOException one that {@link #isLost} when the pack is absent or ends too early
+     */
+    void read(int pack, long offset, byte[] target) throws IOException;
+
+    /** The same of a frame, and of the record header before it. */
+    default void read(ChunkIndex.Located at, byte[] record, byte[] frame) throws IOException {
+        read(at.pack(), at.offset() - record.length, record);
+        read(at.pack(), at.offset(), frame);
+    }
+
+    /** Whether the read of a frame may ask a bucket. */
+    default boolean isFar(ChunkIndex.Located at) {
+        return false;
+    }
+
+    /** Lets go of what {@link #read} keeps open, so that later reads see the packs that are there now. */
+    void refresh() throws IOException;
+
+    /** Opens a pack for one thread to look through; the home keeps nothing open after the reader's close. */
+    Reader open(int pack) throws IOException;
+
+    /** The numbers of all packs, sealed or not. */
+    SortedSet<Integer> packs() throws IOException;
+
+    /** The numbers of all indexes. An index without its pack shows that the pack was lost. */
+    SortedSet<Integer> indexes() throws IOException;
+
+    /** The length of a pack, holes included. */
+    long bytes(int pack) throws IOException;
+
+    /** When a pack was last appended to, in microseconds since 1970. The lock of a piece counts from then. */
+    long writtenMicros(int pack) throws IOException;
+
+    /** Removes a pack that was never sealed; does nothing when the pack is absent. */
+    void drop(int pack) throws IOException;
+
+    /**
+     * Drops all of a sealed pack but these stretches, which keep their offsets; the rest reads as zeros.
+     * The pack keeps its length and its time. A failure leaves the old pack or the new one.
+     */
+    void keepOnly(int pack, List<ByteRange> stretches) throws IOException;
+
+    /** Where a person finds this home; for messages. */
+    String name();
+
+    /** Where a person finds a pack; for messages. */
+    String packName(int pack);
+
+    /** Where a person finds a pack's index; for messages. */
+    String indexName(int pack);
+
+    /** Lets go of what {@link #read} keeps open. Appenders and readers are closed by whoever opened them. */
+    @Override
+    void close() throws IOException;
+
+    /** A pack that grows at its end. One thread may sync while another writes or cuts. */
+    interface Appender extends Closeable {
+        /** Appends all the bytes, or throws; then the end of the pack is unknown. */
+        void write(byte[] bytes, int offset, int length) throws IOException;
+
+        /** Makes all that was written durable, the length included. */
+        void sync() throws IOException;
+
+        /** Throws when the pack that is written to was removed from its home, or replaced there. */
+        void requireInPlace() throws IOException;
+
+        /** Cuts the pack; the next write goes to the new end. */
+        void truncate(long length) throws IOException;
+    }
+
+    /** A pack that one thread looks through. */
+    interface Reader extends Closeable {
+        /** The length of the pack. */
+        long bytes() throws IOException;
+
+        /**
+         * Reads {@code length} bytes from {@code offset} on into the beginning of {@code target}.
+         *
+         * @throws EOFException when the pack ends too early
+         */
+        void read(long offset, byte[] target, int length) throws IOException;
+    }
+
+    /** Bytes of a pack, from {@code from} up to, and without, {@code to}. */
+    record ByteRange(long from, long to) {}
+
+    /** The home could not begin what it was asked, and has changed nothing: the caller may try again. */
+    final class NotOpened extends IOException {
+        private static final long serialVersionUID = 1;
+
+        NotOpened(IOException cause) {
+            super(cause.getMessage(), cause);
+        }
+    }
+
+    /** True when there is no room: out of space, quota, or the process's file size limit. */
+    static boolean isFull(IOException e) {
+        String message = String.valueOf(e.getMessage());
+        return message.contains("No space left on device")
+                || message.contains("Disk quota exceeded")
+                || message.contains("File too large");
+    }
+
+    /** Whether the home has lost what was asked for, and may well give what is next to it. */
+    static boolean isLost(IOException e) {
+        return e instanceof EOFException
+                || e instanceof NoSuchFileException
+                || String.valueOf(e.getMessage()).contains("Input/output error");
+    }
+}

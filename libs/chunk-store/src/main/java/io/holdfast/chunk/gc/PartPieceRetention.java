@@ -1,0 +1,83 @@
+package io.holdfast.chunk.gc;
+
+import io.holdfast.chunk.PieceHeader;
+import io.holdfast.standard.CatalogRecord;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.Collections;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.UUID;
+
+/**
+ * Decides which part pieces a store still needs; the cluster state does not list them. A
+ * part piece goes when a whole piece of the same client and source has followed it, when a later one of its own
+ * job has, which holds all that it held, and after a month in any case. A time that is still to come was made by no
+ * node: it neither ends nor keeps anything. Keeps some 100 bytes of each. Pure; for one thread.
+ */
+public final class PartPieceRetention {
+    private static final long KEPT_MICROS = Duration.ofDays(30).toMillis() * 1000;
+
+    /** By how much the clocks of two leaders may disagree, and more. */
+    private static final long SKEW_MICROS = Duration.ofHours(1).toMillis() * 1000;
+
+    private record Source(UUID client, String dataPiece) {
+        static Source of(CatalogRecord record) {
+            return new Source(record.client(), record.dataPiece());
+        }
+    }
+
+    /**
+     * A part piece.
+     *
+     * @param frame number of its PIECE frame
+     * @param piece the identity that the whole one was to have
+     */
+    public record Part(int frame, UUID piece, UUID job, Source source, long madeMicros) {}
+
+    private final Map<Source, Long> whole = new HashMap<>();
+    private final Map<UUID, Integer> last = new HashMap<>();
+    private final List<Part> parts = new ArrayList<>();
+    private final long nowMicros;
+
+    /** At a time of the leader. */
+    public PartPieceRetention(long nowMicros) {
+        this.nowMicros = nowMicros;
+    }
+
+    /**
+     * Takes note of a piece that the store holds; give it all of them before asking.
+     *
+     * @param frame number of its PIECE frame: later ones have higher numbers
+     */
+    public void add(int frame, PieceHeader piece) {
+        CatalogRecord record = piece.record();
+        Source source = Source.of(record);
+        if (piece.part()) {
+            parts.add(
+                    new Part(
+                            frame, record.piece(), piece.job(), source, record.backupTimeMicros()));
+            last.merge(piece.job(), frame, Math::max);
+        } else if (!isToCome(record.backupTimeMicros())) {
+            whole.merge(source, record.backupTimeMicros(), Math::max);
+        }
+    }
+
+    /** The part pieces among them. */
+    public List<Part> parts() {
+        return Collections.unmodifiableList(parts);
+    }
+
+    /** Whether a part piece may go. */
+    public boolean isOver(Part part) {
+        return whole.getOrDefault(part.source(), Long.MIN_VALUE) >= part.madeMicros()
+                || last.getOrDefault(part.job(), part.frame()) > part.frame()
+                || isToCome(part.madeMicros())
+                || nowMicros - part.madeMicros() > KEPT_MICROS;
+    }
+
+    private boolean isToCome(long micros) {
+        return micros > nowMicros + SKEW_MICROS;
+    }
+}

@@ -1,0 +1,455 @@
+package io.holdfast.chunk.gc;
+
+import io.holdfast.chunk.ChunkId;
+import io.holdfast.chunk.ChunkStore;
+import io.holdfast.chunk.ClientFrameScope;
+import io.holdfast.chunk.Frame;
+import io.holdfast.chunk.FrameKind;
+import io.holdfast.chunk.FrameRepairer;
+import io.holdfast.chunk.LogPosition;
+import io.holdfast.chunk.MarkQueue;
+import io.holdfast.chunk.StoreException;
+import java.io.IOException;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.BitSet;
+import java.util.Collection;
+import java.util.HashSet;
+import java.util.LinkedHashSet;
+import java.util.List;
+import java.util.Optional;
+import java.util.Set;
+import java.util.UUID;
+import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Verifies a store, or some of its pieces, on request, and reports what is damaged or missing. It
+ * goes as fast as the disk gives, in one thread, and ends when nobody has asked for {@link #LEASE}.
+ *
+ * <p>Thread-safe; one run at a time. Memory: a bit or two for each frame of the store, four bytes for each
+ * child of the nodes between a piece and where it is, and what is hurt.
+ */
+public final class StoreVerifier implements AutoCloseable {
+    /** How long a run goes on without being asked how far it is. */
+    public static final Duration LEASE = Duration.ofMinutes(1);
+
+    /** How many hurt frames it remembers; with more it ends, and says so. */
+    public static final int MAX_HURT = 100_000;
+
+    private static final int BATCH = 256;
+    private static final int MOST_PASSES = 3;
+    private static final int MAX_TOLD = 1_000;
+
+    private final CollectableStore store;
+    private final FrameRepairer repairer;
+    private final Supplier<Set<ChunkId>> expected;
+    private @Nullable Run current;
+
+    /**
+     * How far a run is.
+     *
+     * @param ended whether it has: nothing changes from then on
+     * @param frames read so far
+     * @param bytes of them
+     * @param allBytes that there are to read; 0 when that is not known
+     * @param found damaged or missing frames that it met
+     * @param left of them, those that are not whole here now
+     * @param pieces PIECE frames with something below them that is not whole here, at most 1,000
+     * @param problem why it ended early, what it had no room for, or that the store has failed; else empty
+     */
+    public record Progress(
+            boolean ended,
+            long frames,
+            long bytes,
+            long allBytes,
+            long found,
+            long left,
+            List<ChunkId> pieces,
+            String problem) {
+        /** Copies the list. */
+        public Progress {
+            pieces = List.copyOf(pieces);
+        }
+    }
+
+    /**
+     * Verifies {@code store}, which stays the caller's.
+     *
+     * @param repairer puts back what is hurt, where that is asked for
+     * @param expected PIECE frames that should be here, as the record has them now; where it throws, a
+     *     run over the whole store ends with that problem
+     */
+    public StoreVerifier(
+            CollectableStore store, FrameRepairer repairer, Supplier<Set<ChunkId>> expected) {
+        this.store = store;
+        this.repairer = repairer;
+        this.expected = expected;
+    }
+
+    /**
+     * Begins a run, or says how far it is.
+     *
+     * @param id of the run. Whoever asks for the same as a run that is under way joins it
+     * @param pieces PIECE frames to read with all below them; none: the whole store
+     * @param heals whether what is hurt is put back from the other site
+     * @return empty when a run that was ordered otherwise is under way
+     */
+    public synchronized Optional<Progress> verify(
+            UUID id, Collection<ChunkId> pieces, boolean heals) {
+        Run run = current;
+        if (run == null || !run.ids.contains(id)) {
+            boolean same =
+                    run != null && run.pieces.equals(Set.copyOf(pieces)) && run.heals == heals;
+            if (run != null && !run.ended && !same) {
+                return Optional.empty();
+            }
+            if (run == null || run.ended) {
+                run = new Run(Set.copyOf(pieces), heals);
+                current = run;
+                run.thread.start();
+            }
+            run.ids.add(id);
+        }
+        run.asked = System.nanoTime();
+        return Optional.of(run.progress());
+    }
+
+    @Override
+    public void close() {
+        Run run;
+        synchronized (this) {
+            run = current;
+        }
+        if (run != null) {
+            run.closed = true;
+            try {
+                run.thread.join(Duration.ofSeconds(10));
+            } catch (InterruptedException e) {
+                Thread.currentThread().interrupt();
+            }
+        }
+    }
+
+    /** What an operator is told of a store with this {@link CollectableStore#failure}. */
+    public static String failed(String why) {
+        return "takes nothing more, as writing has failed ("
+                + why
+                + "). See to its disk, then start its server again";
+    }
+
+    /** Ends a run early; its message says why. */
+    private static final class Stopped extends IOException {
+        private static final long serialVersionUID = 1;
+
+        Stopped(String why) {
+            super(why);
+        }
+    }
+
+    private final class Run {
+        final Set<UUID> ids = new HashSet<>();
+        final Set<ChunkId> pieces;
+        final boolean heals;
+        final Thread thread = Thread.ofPlatform().daemon().name("verify").unstarted(this::run);
+
+        volatile long asked = System.nanoTime();
+        volatile boolean closed;
+        volatile boolean ended;
+
+        /** Of the thread alone. */
+        private String noRoom = "";
+
+        // Guarded by this.
+        private final Set<ChunkId> hurt = new LinkedHashSet<>();
+        private final Set<ChunkId> notWhole = new LinkedHashSet<>();
+        private long frames;
+        private long bytes;
+        private long allBytes;
+        private long found;
+        private String problem = "";
+
+        Run(Set<ChunkId> pieces, boolean heals) {
+            this.pieces = pieces;
+            this.heals = heals;
+        }
+
+        synchronized Progress progress() {
+            return new Progress(
+                    ended,
+                    frames,
+                    bytes,
+                    allBytes,
+                    found,
+                    hurt.size(),
+                    notWhole.stream().limit(MAX_TOLD).toList(),
+                    problem);
+        }
+
+        private void run() {
+            String why = "";
+            try {
+                store.checkPacks();
+                if (pieces.isEmpty()) {
+                    readLog();
+                }
+                walk(pieces.isEmpty() ? expected.get() : pieces);
+                lookAgain();
+                why = noRoom;
+            } catch (IOException | RuntimeException e) {
+                why = e.getMessage() == null ? e.toString() : e.getMessage();
+            }
+            Optional<String> failed = store.failure().map(StoreVerifier::failed);
+            synchronized (this) {
+                problem = failed.orElse(why);
+                ended = true;
+            }
+        }
+
+        private boolean canHeal() {
+            return heals && store.failure().isEmpty();
+        }
+
+        private void goOn() throws Stopped {
+            if (closed) {
+                throw new Stopped("the storage stops");
+            }
+            if (System.nanoTime() - asked > LEASE.toNanos()) {
+                throw new Stopped("nobody asked for it any more");
+            }
+        }
+
+        private synchronized void read(int size) {
+            frames++;
+            bytes += size;
+        }
+
+        private synchronized void hurt(ChunkId id) throws Stopped {
+            if (hurt.add(id)) {
+                found++;
+            }
+            if (hurt.size() > MAX_HURT) {
+                throw new Stopped(
+                        "more than "
+                                + MAX_HURT
+                                + " chunks are damaged or gone: see to its disk first");
+            }
+        }
+
+        // ---- every frame of the log
+
+        private void readLog() throws IOException {
+            synchronized (this) {
+                allBytes = store.usage().frameBytes();
+            }
+            LogPosition end = store.durableEnd();
+            LogPosition at = LogPosition.START;
+            while (at.compareTo(end) < 0) {
+                goOn();
+                List<ChunkStore.TailEntry> batch = store.tail(at, BATCH);
+                if (batch.isEmpty()) {
+                    return;
+                }
+                List<ChunkId> damaged = new ArrayList<>();
+                for (ChunkStore.TailEntry frame : batch) {
+                    if (!isWhole(frame)) {
+                        hurt(frame.id());
+                        damaged.add(frame.id());
+                    }
+                }
+                if (canHeal() && !damaged.isEmpty()) {
+                    heal(damaged);
+                }
+                at = batch.getLast().after();
+            }
+        }
+
+        private boolean isWhole(ChunkStore.TailEntry frame) throws IOException {
+            if (frame.damage().isPresent()) {
+                return store.holds(frame.id()); // it was put back meanwhile
+            }
+            try {
+                store.read(frame.id());
+            } catch (StoreException.Corrupt e) {
+                return false;
+            } catch (StoreException.Missing e) {
+                return true; // it was swept meanwhile
+            }
+            read(frame.frameBytes());
+            return true;
+        }
+
+        private void heal(List<ChunkId> damaged) throws IOException {
+            Set<ChunkId> left = new HashSet<>(repairer.mend(damaged));
+            synchronized (this) {
+                damaged.stream().filter(id -> !left.contains(id)).forEach(hurt::remove);
+            }
+        }
+
+        // ---- what pieces reach
+
+        private void walk(Set<ChunkId> all) throws IOException {
+            UUID session = UUID.randomUUID();
+            store.begin(session);
+            try {
+                Walk walk = new Walk(store.frames(session));
+                for (ChunkId piece : all) {
+                    goOn();
+                    if (!walk.isWhole(piece) && !(canHeal() && completes(piece))) {
+                        synchronized (this) {
+                            notWhole.add(piece);
+                        }
+                    }
+                }
+            } finally {
+                store.release(session);
+            }
+        }
+
+        /** A piece without room does not keep the others from being healed. */
+        private boolean completes(ChunkId piece) throws IOException {
+            try {
+                return repairer.complete(piece).isEmpty();
+            } catch (StoreException.Full e) {
+                noRoom = String.valueOf(e.getMessage());
+                return false;
+            }
+        }
+
+        /** What was put back since, by this run or by another, is whole. */
+        private void lookAgain() throws IOException {
+            List<ChunkId> now;
+            synchronized (this) {
+                now = List.copyOf(hurt);
+            }
+            Set<ChunkId> back = new HashSet<>();
+            for (ChunkId id : now) {
+                if (store.holds(id)) {
+                    back.add(id);
+                }
+            }
+            synchronized (this) {
+                hurt.removeAll(back);
+                if (hurt.isEmpty()) {
+                    notWhole.clear();
+                }
+            }
+        }
+
+        /**
+         * Finds of each piece whether all below it is whole. Takes a few bits for each frame of the store, however deep or wide
+         * a client has made its manifest. A frame is read once for all pieces; the nodes of a hurt piece again, as a rule twice.
+         */
+        private final class Walk {
+            private final ClientFrameScope.Frames frames;
+            private final BitSet seen = new BitSet();
+            private final BitSet broken = new BitSet();
+            private final MarkQueue waiting = new MarkQueue();
+
+            Walk(ClientFrameScope.Frames frames) {
+                this.frames = frames;
+            }
+
+            boolean isWhole(ChunkId piece) throws IOException {
+                if (frames.find(piece) < 0) {
+                    hurt(piece); // every member of a pool has it
+                    return false;
+                }
+                boolean whole = reach(List.of(piece));
+                BitSet nodes = new BitSet();
+                while (!waiting.isEmpty()) {
+                    int number = waiting.next();
+                    boolean data = frames.kind(number) == FrameKind.DATA;
+                    if (data && pieces.isEmpty()) {
+                        continue; // the log was read through
+                    }
+                    Optional<List<ChunkId>> children = children(number, !pieces.isEmpty());
+                    if (children.isEmpty() || !reach(children.get())) {
+                        broken.set(number);
+                        whole = false;
+                    } else if (!data) {
+                        nodes.set(number);
+                    }
+                }
+                if (!whole) {
+                    breakAncestors(nodes);
+                }
+                return whole;
+            }
+
+            /** Lets frames wait that were not seen before. @return false when one is missing, or known to be broken */
+            private boolean reach(List<ChunkId> ids) throws Stopped {
+                boolean whole = true;
+                for (ChunkId id : ids) {
+                    if (isElsewhere(id)) {
+                        continue;
+                    }
+                    int number = frames.number(id);
+                    if (number < 0) {
+                        hurt(id);
+                    } else if (!seen.get(number)) {
+                        seen.set(number);
+                        waiting.add(number);
+                    }
+                    whole &= number >= 0 && !broken.get(number);
+                }
+                return whole;
+            }
+
+            /** Marks those of these nodes that lead to something broken: another piece may share them. */
+            private void breakAncestors(BitSet nodes) throws IOException {
+                boolean more = true;
+                for (int pass = 0; more; pass++) {
+                    if (pass == MOST_PASSES) {
+                        // A client may have sent a long chain upside down. Who shares these walks
+                        // them anew.
+                        seen.andNot(nodes);
+                        return;
+                    }
+                    more = false;
+                    // Children lie before their parents, unless they were put back or moved.
+                    for (int n = nodes.nextSetBit(0); n >= 0; n = nodes.nextSetBit(n + 1)) {
+                        if (children(n, false).map(this::anyBroken).orElse(true)) {
+                            broken.set(n);
+                            nodes.clear(n);
+                            more = true;
+                        }
+                    }
+                }
+            }
+
+            private boolean anyBroken(List<ChunkId> ids) {
+                return ids.stream()
+                        .filter(id -> !isElsewhere(id))
+                        .mapToInt(frames::number)
+                        .anyMatch(n -> n < 0 || broken.get(n));
+            }
+
+            /** Whether another member of the pool looks at it. */
+            private boolean isElsewhere(ChunkId id) {
+                if (!store.pooling().isElsewhere(id)) {
+                    return false;
+                }
+                int place = frames.place(id);
+                return place < 0 || frames.kind(place) == FrameKind.DATA;
+            }
+
+            /** Reads a frame. @return empty when it is hurt */
+            private Optional<List<ChunkId>> children(int number, boolean counts)
+                    throws IOException {
+                goOn();
+                ChunkId id = frames.id(number);
+                try {
+                    byte[] frame = frames.read(id);
+                    if (counts) {
+                        read(frame.length);
+                    }
+                    return Optional.of(Frame.parse(frame, 0, frame.length).children());
+                } catch (StoreException.Corrupt | StoreException.Missing e) {
+                    hurt(id);
+                    return Optional.empty();
+                }
+            }
+        }
+    }
+}

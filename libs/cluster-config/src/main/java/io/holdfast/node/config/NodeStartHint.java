@@ -1,0 +1,20 @@
+package io.holdfast.node.config;
+
+import java.nio.file.Files;
+import java.nio.file.Path;
+
+/** The advice on how to start a node, for messages. */
+public final class NodeStartHint {
+    private static final boolean INSTALLED =
+            System.getProperty("holdfast.home", "").equals("/opt/holdfast")
+                    && Files.isDirectory(Path.of("/run/systemd/system"));
+
+    private NodeStartHint() {}
+
+    /** The unit where this program is an installed one beside systemd; else the server in the foreground. */
+    public static String command(String node) {
+        return INSTALLED
+                ? "systemctl start holdfast-server@" + node
+                : "holdfast server --config node.yml";
+    }
+}

@@ -1,0 +1,118 @@
+package io.holdfast.node.config;
+
+import io.holdfast.chunk.folder.FolderChunkStore;
+import io.holdfast.chunk.folder.LegacyStoreDetector;
+import io.holdfast.common.DurableFile;
+import io.holdfast.common.config.ConfigException;
+import java.io.IOException;
+import java.nio.charset.StandardCharsets;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.Optional;
+import java.util.UUID;
+
+/**
+ * Binds a node to its chunk store. Which one it is stands beside its folder, in {@code
+ * store-incarnation}: where the store's disk is not mounted, its folder is empty, and a new store would
+ * begin there, on the disk of the system.
+ */
+public final class NodeStoreBinding {
+    private static final int MAX_BYTES = 64;
+
+    private final NodeConfig config;
+    private final Path folder;
+    private final Path file;
+
+    /** Of this node; nothing is read or written yet. */
+    public NodeStoreBinding(NodeConfig config) {
+        this.config = config;
+        this.folder = config.data().resolve("store");
+        this.file = config.data().resolve("store-incarnation");
+    }
+
+    /** Where the store is. */
+    public Path folder() {
+        return folder;
+    }
+
+    /**
+     * Goes on only where the store that belongs here is, or none was ever made.
+     *
+     * @throws ConfigException when it is not there; nothing was changed
+     */
+    public void requirePresent() throws IOException, ConfigException {
+        LegacyStoreDetector.refuse(folder);
+        Optional<UUID> own = config.is(NodeConfig.STORAGE) ? incarnation() : Optional.empty();
+        if (own.isEmpty()) {
+            return;
+        }
+        Optional<UUID> found = FolderChunkStore.findIncarnation(folder);
+        if (!found.equals(own)) {
+            throw new ConfigException(
+                    """
+                    Chunk store %s of node %s is not at %s: %s is there.
+                    Mount its disk, and start the node again. Only if it is lost for good, go on without it: \
+                    holdfast server --config %s --new-store %s
+                    Or, before systemd starts it: holdfast storage give-up %s --config %s\
+                    """
+                            .formatted(
+                                    own.get(),
+                                    config.node(),
+                                    folder,
+                                    found.map(other -> "store " + other).orElse("no store"),
+                                    config.file(),
+                                    own.get(),
+                                    own.get(),
+                                    config.file()));
+        }
+    }
+
+    /**
+     * Gives up a store that is lost: the next start begins a new one, or takes the one that is there.
+     * Does nothing when another store has taken its place already, so it may be repeated.
+     *
+     * @throws ConfigException when the store is not lost
+     */
+    public void giveUp(UUID lost) throws IOException, ConfigException {
+        if (!incarnation().equals(Optional.of(lost))) {
+            return;
+        }
+        if (FolderChunkStore.findIncarnation(folder).equals(Optional.of(lost))) {
+            throw new ConfigException(
+                    """
+                    Chunk store %s is not lost: it is at %s.
+                    Start the node without --new-store, or move that folder away first.\
+                    """
+                            .formatted(lost, folder));
+        }
+        Files.delete(file);
+        DurableFile.syncParent(file);
+    }
+
+    /** The store that was opened belongs here from now on. Durable when this returns. */
+    public void remember(UUID incarnation) throws IOException, ConfigException {
+        if (!incarnation().equals(Optional.of(incarnation))) {
+            DurableFile.write(file, (incarnation + "\n").getBytes(StandardCharsets.US_ASCII));
+        }
+    }
+
+    private Optional<UUID> incarnation() throws IOException, ConfigException {
+        if (Files.notExists(file)) {
+            return Optional.empty();
+        }
+        String text =
+                Files.size(file) > MAX_BYTES
+                        ? "more than " + MAX_BYTES + " bytes"
+                        : Files.readString(file, StandardCharsets.ISO_8859_1).strip();
+        try {
+            return Optional.of(UUID.fromString(text));
+        } catch (IllegalArgumentException e) {
+            throw new ConfigException(
+                    """
+                    %s does not say which chunk store belongs to node %s: expected a UUID, found '%s'.
+                    Where the right store is at %s, delete the file: it is written again.\
+                    """
+                            .formatted(file, config.node(), text, folder));
+        }
+    }
+}

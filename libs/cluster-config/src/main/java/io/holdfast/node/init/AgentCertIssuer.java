@@ -1,0 +1,114 @@
+package io.holdfast.node.init;
+
+import io.holdfast.node.api.ApiException;
+import io.holdfast.standard.ClientResource;
+import io.holdfast.standard.Endpoint;
+import io.holdfast.standard.Resource;
+import io.holdfast.standard.Site;
+import io.holdfast.transport.auth.CertificateAuthority;
+import io.holdfast.transport.pki.Pem;
+import io.holdfast.transport.tls.PeerIdentity;
+import io.holdfast.transport.tls.RevocationLookup;
+import io.holdfast.transport.tls.TlsMaterial;
+import java.io.IOException;
+import java.nio.file.Path;
+import java.security.SecureRandom;
+import java.security.cert.CertificateException;
+import java.security.cert.X509Certificate;
+import java.time.Duration;
+import java.time.InstantSource;
+import java.util.List;
+
+/**
+ * A node's authority for agents: certifies the keys that the record has for its clients, and nothing else.
+ * Whoever steals it can certify agents alone, until {@code node revoke}. Thread-safe.
+ */
+public final class AgentCertIssuer {
+    /** The id of the agent with which a renewed issuer is tried. Its key never leaves the process. */
+    public static final String PROBE = "probe";
+
+    private final Path folder;
+    private final Duration life;
+    private final InstantSource clock;
+    private final SecureRandom random;
+    private volatile CertificateAuthority authority;
+
+    private AgentCertIssuer(Path folder, Duration life, InstantSource clock, SecureRandom random)
+            throws IOException {
+        this.folder = folder;
+        this.life = life;
+        this.clock = clock;
+        this.random = random;
+        this.authority = CertificateAuthority.load(folder, clock, random);
+    }
+
+    /**
+     * Loads {@code ca.pem}, {@code cert.pem} and {@code key.pem}.
+     *
+     * @param life of certificates
+     */
+    public static AgentCertIssuer load(
+            Path folder, Duration life, InstantSource clock, SecureRandom random)
+            throws IOException {
+        return new AgentCertIssuer(folder, life, clock, random);
+    }
+
+    /** Its own certificate, then those above it. */
+    public List<X509Certificate> chain() {
+        return authority.chain();
+    }
+
+    /**
+     * Certifies the recorded key of a client's agent. Each certificate of a key begins when that was enrolled:
+     * what revokes one revokes all, also those of a node that had not heard of it.
+     *
+     * @throws ApiException REFUSED when the record has none, or it was revoked since
+     */
+    public List<X509Certificate> issue(Resource client, Site site, RevocationLookup revocations) {
+        AgentPublicKey recorded =
+                AgentPublicKey.of(client, site)
+                        .orElseThrow(() ->
+                                refused(
+                                        client,
+                                        "the record has no key of its agent at site "
+                                                + site.word()));
+        String subject =
+                new PeerIdentity(authority.cluster(), PeerIdentity.AGENT, client.id().toString())
+                        .subject();
+        if (revocations.until(subject).filter(u -> !recorded.since().isAfter(u)).isPresent()) {
+            throw refused(client, "its certificate was revoked");
+        }
+        ClientResource view = ClientResource.of(client);
+        Endpoint address =
+                site == Site.DR ? view.drAddress().orElse(view.address()) : view.address();
+        return authority.issue(
+                PeerIdentity.AGENT,
+                client.id().toString(),
+                recorded.key(),
+                revocations.begin(subject, recorded.since().minus(CertificateAuthority.EARLY)),
+                clock.instant().plus(life),
+                List.of(address.host()));
+    }
+
+    private static ApiException refused(Resource client, String why) {
+        return new ApiException(
+                ApiException.Kind.REFUSED,
+                "Refused a certificate for the agent of client " + client.name() + ": " + why,
+                "Enrol it anew: holdfast client enrol " + client.name());
+    }
+
+    /**
+     * Takes its own certificate, renewed, durably.
+     *
+     * @param judge a peer that has to accept what this certifies then
+     * @throws CertificateException when it would not, or the certificate is of another key; nothing changed
+     */
+    public synchronized void renew(List<X509Certificate> chain, TlsMaterial judge)
+            throws CertificateException, IOException {
+        CertificateAuthority next = authority.renewed(chain);
+        judge.judge(
+                next.enrol(PeerIdentity.AGENT, PROBE, Duration.ofMinutes(1), List.of()).chain());
+        Pem.writeCertificates(folder.resolve("cert.pem"), chain);
+        authority = CertificateAuthority.load(folder, clock, random);
+    }
+}

@@ -1,0 +1,76 @@
+package io.holdfast.node.init;
+
+import io.holdfast.standard.FormatException;
+import io.holdfast.standard.Resource;
+import io.holdfast.standard.Site;
+import io.holdfast.transport.pki.DerValidator;
+import java.security.GeneralSecurityException;
+import java.security.PublicKey;
+import java.time.DateTimeException;
+import java.time.Instant;
+import java.util.Base64;
+import java.util.List;
+import java.util.Optional;
+import java.util.stream.Stream;
+
+/**
+ * The public key of a client's agent at a site, as the record has it: a free field {@code agentKey.local} or
+ * {@code agentKey.dr} of the client's resource. Whoever proves this key is that agent; no other key is
+ * ever certified for it.
+ *
+ * @param since when it was enrolled; a revocation from then on ends it
+ * @param key EC P-256
+ */
+public record AgentPublicKey(Instant since, PublicKey key) {
+    /** The name of the free field. */
+    public static String field(Site site) {
+        return "agentKey." + site.word();
+    }
+
+    /**
+     * Reads it.
+     *
+     * @throws FormatException naming the client when the field is no key
+     */
+    public static Optional<AgentPublicKey> of(Resource client, Site site) {
+        String text = client.optional().get(field(site));
+        if (text == null) {
+            return Optional.empty();
+        }
+        try {
+            int blank = text.indexOf(' ');
+            return Optional.of(
+                    new AgentPublicKey(
+                            Instant.parse(text.substring(0, Math.max(0, blank))),
+                            DerValidator.publicKey(
+                                    "EC", Base64.getDecoder().decode(text.substring(blank + 1)))));
+        } catch (GeneralSecurityException | DateTimeException | IllegalArgumentException e) {
+            throw new FormatException(
+                    field(site) + " of client " + client.name(),
+                    text,
+                    0,
+                    "a time and a public key; enrol the client anew: holdfast client enrol "
+                            + client.name());
+        }
+    }
+
+    /** The keys of a client's agents at all sites. */
+    public static List<PublicKey> all(Resource client) {
+        return Stream.of(Site.values())
+                .flatMap(site -> of(client, site).stream())
+                .map(AgentPublicKey::key)
+                .toList();
+    }
+
+    /** Whether a revocation until that time has ended the keys of all agents of a client, and none has joined since. */
+    public static boolean areEnded(Resource client, Instant revokedUntil) {
+        return Stream.of(Site.values())
+                .flatMap(site -> of(client, site).stream())
+                .noneMatch(key -> key.since().isAfter(revokedUntil));
+    }
+
+    /** The field's value. */
+    public String print() {
+        return since + " " + Base64.getEncoder().encodeToString(key.getEncoded());
+    }
+}

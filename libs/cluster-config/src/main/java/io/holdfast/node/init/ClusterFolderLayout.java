@@ -1,0 +1,149 @@
+package io.holdfast.node.init;
+
+import io.holdfast.transport.pki.DerValidator;
+import io.holdfast.transport.pki.Pem;
+import java.io.IOException;
+import java.nio.ByteBuffer;
+import java.nio.channels.FileChannel;
+import java.nio.charset.StandardCharsets;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.nio.file.StandardOpenOption;
+import java.nio.file.attribute.PosixFilePermissions;
+import java.security.GeneralSecurityException;
+import java.security.PrivateKey;
+import java.security.PublicKey;
+import java.util.Base64;
+import java.util.List;
+import java.util.stream.Stream;
+
+/** The locations of the files in a cluster's folder, and how they are written. */
+public final class ClusterFolderLayout {
+    private static final String BEGIN = "-----BEGIN PUBLIC KEY-----";
+    private static final String END = "-----END PUBLIC KEY-----";
+
+    private ClusterFolderLayout() {}
+
+    /** The root authority, sealed under the passphrase; to be taken away. */
+    public static Path rootAuthority(Path cluster) {
+        return cluster.resolve("root");
+    }
+
+    /** The issuer of members, sealed under the passphrase. */
+    public static Path members(Path cluster) {
+        return cluster.resolve("ca");
+    }
+
+    /** The folder of a node, as {@code init} made it. */
+    public static Path node(Path cluster, String node) {
+        return cluster.resolve("nodes").resolve(node);
+    }
+
+    /** The folder of an agent, for example {@code crit-local}. */
+    public static Path agent(Path cluster, String name) {
+        return cluster.resolve("agents/" + name);
+    }
+
+    /** The operator's context. */
+    public static Path context(Path cluster) {
+        return cluster.resolve("operator/context.json");
+    }
+
+    /** Makes a folder that only its owner may enter. */
+    static void folder(Path folder) throws IOException {
+        Files.createDirectories(
+                folder,
+                PosixFilePermissions.asFileAttribute(PosixFilePermissions.fromString("rwx------")));
+    }
+
+    /** Writes a new file durably. Fails when there is one already. */
+    static void write(Path file, String text) throws IOException {
+        folder(file.toAbsolutePath().resolveSibling("").normalize());
+        try (FileChannel channel =
+                FileChannel.open(file, StandardOpenOption.CREATE_NEW, StandardOpenOption.WRITE)) {
+            ByteBuffer buffer = ByteBuffer.wrap(text.getBytes(StandardCharsets.UTF_8));
+            while (buffer.hasRemaining()) {
+                channel.write(buffer);
+            }
+            channel.force(true);
+        }
+    }
+
+    /** Whether something lies in a folder, beside the empty {@code lost+found} of a new disk. */
+    public static boolean isOccupied(Path folder) throws IOException {
+        if (!Files.exists(folder)) {
+            return false;
+        }
+        if (!Files.isDirectory(folder)) {
+            return true;
+        }
+        try (Stream<Path> entries = Files.list(folder)) {
+            for (Path entry : entries.limit(2).toList()) {
+                if (!entry.endsWith("lost+found") || isOccupied(entry)) {
+                    return true;
+                }
+            }
+            return false;
+        }
+    }
+
+    /** Deletes a folder that this run has made. */
+    public static void delete(Path folder) throws IOException {
+        if (!Files.exists(folder)) {
+            return;
+        }
+        try (Stream<Path> tree = Files.walk(folder)) {
+            for (Path path : tree.sorted(java.util.Comparator.reverseOrder()).toList()) {
+                Files.delete(path);
+            }
+        }
+    }
+
+    /** Reads the cluster's private key, in a node's identity folder. */
+    public static PrivateKey readClusterKey(Path identity) throws IOException {
+        return Pem.readKey(identity.resolve("cluster-key.pem"));
+    }
+
+    static String publicKeyPem(PublicKey key) {
+        return BEGIN
+                + "\n"
+                + Base64.getMimeEncoder(64, new byte[] {'\n'}).encodeToString(key.getEncoded())
+                + "\n"
+                + END
+                + "\n";
+    }
+
+    /**
+     * Reads the cluster's public key ({@code cluster-pub.pem} in a node's identity folder), which
+     * verifies the MBR's signature.
+     */
+    public static PublicKey readPublicKey(Path file) throws IOException {
+        String text = Files.readString(file).strip();
+        try {
+            if (!text.startsWith(BEGIN) || !text.endsWith(END)) {
+                throw new IllegalArgumentException("expected " + BEGIN);
+            }
+            byte[] der =
+                    Base64.getMimeDecoder()
+                            .decode(text.substring(BEGIN.length(), text.length() - END.length()));
+            return DerValidator.publicKey("EC", der);
+        } catch (GeneralSecurityException | IllegalArgumentException e) {
+            throw new IOException(file + " is not an EC public key in PEM: " + e.getMessage(), e);
+        }
+    }
+
+    /** A public key in PEM: Ed25519 or EC. */
+    public static PublicKey publicKey(Path file) throws IOException {
+        String text = Files.readString(file, StandardCharsets.ISO_8859_1);
+        String body = text.replaceAll("-----[A-Z ]+-----", "").replaceAll("\\s", "");
+        for (String algorithm : List.of("Ed25519", "EC")) {
+            try {
+                return DerValidator.publicKey(algorithm, Base64.getDecoder().decode(body));
+            } catch (GeneralSecurityException | IllegalArgumentException e) {
+                // It may be of the next kind.
+            }
+        }
+        throw new IOException(
+                "The cluster's public key " + file + " is damaged; copy it from another node");
+    }
+}

@@ -1,0 +1,102 @@
+package io.holdfast.node.init;
+
+import io.holdfast.agent.orders.DomainMoveOrders;
+import io.holdfast.agent.proto.v1.DomainMove;
+import io.holdfast.chunk.ClientKeys;
+import io.holdfast.common.DurableFile;
+import io.holdfast.standard.FormatException;
+import io.holdfast.standard.Json;
+import io.holdfast.standard.JsonView;
+import io.holdfast.standard.Resource;
+import io.holdfast.transport.pki.DerValidator;
+import io.holdfast.transport.tls.TlsMaterial;
+import java.io.IOException;
+import java.nio.charset.StandardCharsets;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.security.GeneralSecurityException;
+import java.security.PublicKey;
+import java.security.SecureRandom;
+import java.util.Base64;
+import java.util.List;
+import java.util.Optional;
+import java.util.UUID;
+
+/**
+ * An operator's key material for a dedup domain: enough to add clients without the passphrase, not to read them. It stands in the
+ * operator's identity folder, {@code domain-UUID.json}, for its owner alone; no server has it, so none can put another recovery key in
+ * its place.
+ */
+public final class DomainEnrolmentKey {
+    private final UUID domain;
+    private final byte[] secret;
+    private final PublicKey recoveryKey;
+
+    private DomainEnrolmentKey(UUID domain, byte[] secret, PublicKey recoveryKey) {
+        this.domain = domain;
+        this.secret = secret;
+        this.recoveryKey = recoveryKey;
+    }
+
+    /** Of what the passphrase has opened. */
+    public static DomainEnrolmentKey of(UUID domain, DomainSecret opened) {
+        return new DomainEnrolmentKey(domain, opened.secret(), opened.recoveryKey().publicKey());
+    }
+
+    private static Path file(Path identity, UUID domain) {
+        return identity.resolve("domain-" + domain + ".json");
+    }
+
+    /** Reads an operator's share of a domain; empty when it was given none. */
+    public static Optional<DomainEnrolmentKey> load(Path identity, UUID domain) throws IOException {
+        Path file = file(identity, domain);
+        if (Files.notExists(file)) {
+            return Optional.empty();
+        }
+        JsonView root = Json.parse(Files.readString(file)).view();
+        try {
+            return Optional.of(
+                    new DomainEnrolmentKey(
+                            domain,
+                            Base64.getDecoder().decode(root.string("secret")),
+                            DerValidator.publicKey(
+                                    "EC", Base64.getDecoder().decode(root.string("recoveryKey")))));
+        } catch (GeneralSecurityException | IllegalArgumentException e) {
+            throw new FormatException("share of a dedup domain", "(hidden)", 0, "what init wrote");
+        }
+    }
+
+    /** Writes it, durably. */
+    public void save(Path identity) throws IOException {
+        Base64.Encoder base64 = Base64.getEncoder();
+        DurableFile.writePrivate(
+                file(identity, domain),
+                (Json.object()
+                                        .put("domain", domain)
+                                        .put(
+                                                "recoveryKey",
+                                                base64.encodeToString(recoveryKey.getEncoded()))
+                                        .put("secret", base64.encodeToString(secret))
+                                        .build()
+                                        .pretty()
+                                + "\n")
+                        .getBytes(StandardCharsets.UTF_8));
+    }
+
+    /** The keys of a client that is new in this domain. */
+    public ClientKeys newClient(UUID client, SecureRandom random) {
+        return ClientKeys.create(domain, client, secret, recoveryKey, random);
+    }
+
+    /** The order that moves a client's agents, which have these keys, into this domain. */
+    public DomainMove move(Resource client, List<PublicKey> agents, TlsMaterial administrator) {
+        return DomainMoveOrders.make(
+                client.id(),
+                DomainMoveFields.nextNumber(client),
+                domain,
+                secret,
+                recoveryKey,
+                agents,
+                administrator);
+    }
+}

@@ -1,0 +1,197 @@
+package io.holdfast.node.init;
+
+import io.holdfast.agent.orders.ReadGrants;
+import io.holdfast.agent.orders.SettingsPieceCodec;
+import io.holdfast.agent.proto.v1.SettingsDocument;
+import io.holdfast.agent.proto.v1.SettingsPiece;
+import io.holdfast.chunk.PieceHeader;
+import io.holdfast.chunk.Reference;
+import io.holdfast.chunk.StoreException;
+import io.holdfast.chunk.WrongKey;
+import io.holdfast.chunk.WrongPassphrase;
+import io.holdfast.common.LogSanitizer;
+import io.holdfast.node.api.ApiException;
+import io.holdfast.node.api.NodeApi;
+import io.holdfast.node.api.PieceView;
+import io.holdfast.node.api.ResourceView;
+import io.holdfast.node.api.SealedPiece;
+import io.holdfast.standard.DomainKeyResource;
+import io.holdfast.standard.Resource;
+import io.holdfast.standard.TagRule;
+import io.holdfast.transport.tls.TlsMaterial;
+import java.io.IOException;
+import java.security.PrivateKey;
+import java.security.PublicKey;
+import java.util.ArrayList;
+import java.util.Arrays;
+import java.util.Base64;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Optional;
+import java.util.UUID;
+import java.util.stream.Stream;
+
+/**
+ * The inputs, besides the passphrase, for letting one client's agents read another client's piece.
+ *
+ * @param readers keys of these agents
+ */
+public record ReadGrantInputs(
+        PieceView piece,
+        SealedPiece sealed,
+        List<PublicKey> readers,
+        List<DomainKeyResource> domains) {
+    /**
+     * Asks a node for it.
+     *
+     * @param reader name or id of the client whose agents will read the piece
+     * @return empty when the piece is the reader's own; and for an unknown reader, which the node will refuse
+     */
+    public static Optional<ReadGrantInputs> prepare(NodeApi api, UUID piece, String reader) {
+        PieceView view = api.piece(piece);
+        return resources(api, Resource.Type.CLIENT)
+                .filter(client ->
+                        client.name().equals(reader) || client.id().toString().equals(reader))
+                .findFirst()
+                .filter(client -> !client.id().equals(view.client()))
+                .map(client ->
+                        new ReadGrantInputs(
+                                view,
+                                api.sealedPiece(piece),
+                                AgentPublicKey.all(client),
+                                resources(api, Resource.Type.DOMAIN_KEY)
+                                        .map(DomainKeyResource::of)
+                                        .toList()));
+    }
+
+    /** The same for the references of a group restore, whose readers get their keys in another way. */
+    public static List<ReadGrantInputs> prepare(NodeApi api, List<PieceView> pieces) {
+        List<DomainKeyResource> domains =
+                resources(api, Resource.Type.DOMAIN_KEY).map(DomainKeyResource::of).toList();
+        return pieces.stream()
+                .map(view ->
+                        new ReadGrantInputs(
+                                view, api.sealedPiece(view.piece()), List.of(), domains))
+                .toList();
+    }
+
+    private static Stream<Resource> resources(NodeApi api, Resource.Type type) {
+        return api.resources(type.word()).stream().map(ResourceView::toResource);
+    }
+
+    /**
+     * Opens the piece's key and seals it for the readers: the grant, in base64url.
+     *
+     * @param passphrase wiped here
+     * @param operator who signs it
+     * @throws ApiException FAILED when the passphrase is wrong, or the piece does not open
+     */
+    public String make(char[] passphrase, TlsMaterial operator) throws IOException {
+        Reference root = roots(List.of(this), passphrase).getFirst();
+        return Base64.getUrlEncoder()
+                .withoutPadding()
+                .encodeToString(ReadGrants.make(header(), root, readers, operator).toByteArray());
+    }
+
+    /**
+     * What a device's piece holds. Frames name themselves, so this is what every device finds below that root.
+     *
+     * @throws ApiException FAILED when it holds no settings
+     */
+    public SettingsDocument settings(Reference root) {
+        try {
+            byte[] frames = Base64.getDecoder().decode(Objects.toString(sealed.settings(), ""));
+            return SettingsPieceCodec.open(
+                    SettingsPiece.parseFrom(frames),
+                    header -> {
+                        if (!header.root().equals(root.id())) {
+                            throw new WrongKey("the frames: they are of another piece");
+                        }
+                        return root;
+                    });
+        } catch (IOException e) {
+            throw failed(
+                    "Backup "
+                            + piece.piece()
+                            + " of "
+                            + piece.clientName()
+                            + " holds no settings that can be read: "
+                            + LogSanitizer.of(String.valueOf(e.getMessage()), 200)
+                            + ".",
+                    "Check that device, or take an earlier backup; see: holdfast pieces --client "
+                            + piece.clientName());
+        }
+    }
+
+    private PieceHeader header() throws StoreException.Corrupt {
+        return PieceHeader.parse(Base64.getDecoder().decode(sealed.header()));
+    }
+
+    /**
+     * Opens the keys of pieces.
+     *
+     * @param passphrase wiped here
+     * @throws ApiException FAILED when the passphrase is wrong, or a piece does not open
+     */
+    public static List<Reference> roots(List<ReadGrantInputs> pieces, char[] passphrase)
+            throws IOException {
+        Map<UUID, PrivateKey> opened = new HashMap<>();
+        try {
+            List<Reference> roots = new ArrayList<>();
+            for (ReadGrantInputs one : pieces) {
+                roots.add(one.root(passphrase, opened));
+            }
+            return roots;
+        } finally {
+            Arrays.fill(passphrase, '\0');
+        }
+    }
+
+    /** @param opened recovery keys by domain: each takes a second to open */
+    private Reference root(char[] passphrase, Map<UUID, PrivateKey> opened) throws IOException {
+        try {
+            PieceHeader header = header();
+            String tag = piece.optional().get(TagRule.FIELD);
+            if (tag != null
+                    && !(header.record().piece().equals(piece.piece())
+                            && header.record().client().equals(piece.client())
+                            && tag.equals(header.record().optional().get(TagRule.FIELD)))) {
+                throw new WrongKey("it has another device or tag than the catalog says");
+            }
+            PrivateKey key = opened.get(header.domain());
+            if (key == null) {
+                key = DomainSecret.open(domain(header), passphrase).recoveryKey().privateKey();
+                opened.put(header.domain(), key);
+            }
+            return header.recover(key);
+        } catch (WrongPassphrase e) {
+            throw failed(
+                    "The passphrase does not open the backups of client "
+                            + piece.clientName()
+                            + "; nothing was read.",
+                    "Use the passphrase that init was given.");
+        } catch (WrongKey | StoreException.Corrupt e) {
+            throw failed(
+                    "Piece " + piece.piece() + " cannot be opened: " + e.getMessage() + ".",
+                    "See where else it is kept: holdfast pieces.");
+        }
+    }
+
+    private DomainKeyResource domain(PieceHeader header) {
+        return domains.stream()
+                .filter(key -> key.domain().equals(header.domain()))
+                .findFirst()
+                .orElseThrow(() ->
+                        failed(
+                                "The record has no key of the dedup domain of piece "
+                                        + piece.piece()
+                                        + ".",
+                                "The cluster's record is not whole; see: holdfast status."));
+    }
+
+    private static ApiException failed(String what, String next) {
+        return new ApiException(ApiException.Kind.FAILED, what, next);
+    }
+}

@@ -1,0 +1,222 @@
+package io.holdfast.node.init;
+
+import io.holdfast.chunk.KeySlot;
+import io.holdfast.chunk.LegacyFormatMessage;
+import io.holdfast.chunk.WrongKey;
+import io.holdfast.chunk.WrongPassphrase;
+import io.holdfast.node.config.MbrBoot;
+import io.holdfast.standard.DomainKeyResource;
+import io.holdfast.standard.Mbr;
+import io.holdfast.standard.MbrFormat;
+import io.holdfast.standard.TextFiles;
+import io.holdfast.transport.auth.CertificateAuthority;
+import io.holdfast.transport.pki.EcKeys;
+import io.holdfast.transport.pki.LegacyIdentityDetector;
+import io.holdfast.transport.pki.MemberCredentials;
+import io.holdfast.transport.tls.TlsMaterial;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.security.KeyPair;
+import java.security.PrivateKey;
+import java.security.SecureRandom;
+import java.security.cert.CertificateException;
+import java.time.Duration;
+import java.time.Instant;
+import java.time.InstantSource;
+import java.util.Arrays;
+import java.util.Base64;
+import java.util.List;
+import java.util.Map;
+import java.util.UUID;
+
+/** An MBR file whose {@link MbrKeys} the passphrase has opened, and whose signature they prove. Closing it wipes the passphrase. */
+public final class UnlockedMbr implements AutoCloseable {
+    private static final Duration SHORT_LIFE = Duration.ofHours(1);
+
+    private final Mbr mbr;
+    private final MbrKeys keys;
+    private final CertificateAuthority members;
+    private final KeyPair clusterKey;
+    private final char[] passphrase;
+    private final InstantSource clock;
+
+    private UnlockedMbr(
+            Mbr mbr,
+            MbrKeys keys,
+            CertificateAuthority members,
+            KeyPair clusterKey,
+            char[] passphrase,
+            InstantSource clock) {
+        this.mbr = mbr;
+        this.keys = keys;
+        this.members = members;
+        this.clusterKey = clusterKey;
+        this.passphrase = passphrase.clone();
+        this.clock = clock;
+    }
+
+    /**
+     * Refuses a file that has no keys, so that nobody is asked for a passphrase in vain.
+     *
+     * @throws IOException also when the file is missing or damaged
+     */
+    public static void requireKeys(Path file) throws IOException {
+        var _ = MbrBoot.read(file);
+        if (MbrFormat.keys(TextFiles.decode(Files.readAllBytes(file))).isEmpty()) {
+            // Where format 1 kept the root certificate: in a node's folder, and in that of init.
+            for (String identity : List.of("identity", "ca/root")) {
+                LegacyIdentityDetector.refuse(file.resolveSibling(identity), "The MBR " + file);
+            }
+            throw noKeys(file);
+        }
+    }
+
+    /** The file alone cannot tell format 1 from a later MBR without keys. */
+    private static IOException noKeys(Path file) {
+        return new IOException(
+                "The MBR "
+                        + file
+                        + " has no keys: it is a witness', or of version 0.1, or of format 1."
+                        + " Nothing was changed. "
+                        + MbrKeys.HOW_TO_GET
+                        + " A cluster of format 1 has no such keys, and this version of Holdfast"
+                        + " cannot read it. "
+                        + LegacyFormatMessage.ADVICE);
+    }
+
+    /**
+     * Opens a file.
+     *
+     * @param passphrase is copied; the caller wipes its own
+     * @throws IOException when the file is missing, damaged, or has no keys
+     */
+    public static UnlockedMbr open(
+            Path file, char[] passphrase, InstantSource clock, SecureRandom random)
+            throws IOException, WrongPassphrase {
+        UUID cluster = MbrBoot.read(file).cluster();
+        String text = TextFiles.decode(Files.readAllBytes(file));
+        Path sealed = Files.createTempDirectory("holdfast-mbr-");
+        try {
+            MbrKeys keys = MbrKeys.in(text).orElseThrow(() -> noKeys(file));
+            keys.issuer().save(sealed);
+            CertificateAuthority members =
+                    CertificateAuthority.open(
+                            ClusterFolderLayout.members(sealed), passphrase, clock, random);
+            PrivateKey key =
+                    EcKeys.privateKey(
+                            Base64.getEncoder()
+                                    .encodeToString(
+                                            KeySlot.open(
+                                                    Base64.getDecoder().decode(keys.clusterKey()),
+                                                    members.credentials().key(),
+                                                    KeySlot.Content.CLUSTER_KEY,
+                                                    KeySlot.subject(cluster))));
+            Mbr mbr = MbrFormat.parse(text, keys.clusterPublicKey());
+            var _ = MbrFormat.parse(MbrFormat.print(mbr, key), keys.clusterPublicKey()); // one pair
+            if (!members.cluster().equals(cluster)) {
+                throw new IOException(
+                        "The MBR "
+                                + file
+                                + " has the issuer of another cluster, "
+                                + members.cluster()
+                                + ". Name another copy of it.");
+            }
+            return new UnlockedMbr(
+                    mbr,
+                    keys,
+                    members,
+                    new KeyPair(keys.clusterPublicKey(), key),
+                    passphrase,
+                    clock);
+        } catch (WrongKey | IllegalArgumentException e) {
+            throw new IOException(
+                    "The MBR "
+                            + file
+                            + " and its keys do not fit together: "
+                            + e.getMessage()
+                            + ". Name another copy of it.",
+                    e);
+        } finally {
+            ClusterFolderLayout.delete(sealed);
+        }
+    }
+
+    /** What the file says. */
+    public Mbr mbr() {
+        return mbr;
+    }
+
+    /** The issuer of members. */
+    public CertificateAuthority members() {
+        return members;
+    }
+
+    /** The same, as it lies in a folder. */
+    public EscrowedFiles sealedIssuer() {
+        return keys.issuer();
+    }
+
+    /** What signs the MBR, and seals the record's copies. */
+    public KeyPair clusterKey() {
+        return clusterKey;
+    }
+
+    /** Opens a dedup domain with the same passphrase. */
+    public DomainSecret open(DomainKeyResource key) throws IOException, WrongPassphrase {
+        return DomainSecret.open(key, passphrase);
+    }
+
+    /** A new identity for an hour, in memory. */
+    public TlsMaterial identity(String role, String id, Instant notBefore) throws IOException {
+        return identity(members.enrol(role, id, notBefore, SHORT_LIFE, List.of()));
+    }
+
+    /** The identity of something that the issuer has certified. */
+    public TlsMaterial identity(MemberCredentials credentials) throws IOException {
+        try {
+            return TlsMaterial.of(credentials, clock);
+        } catch (CertificateException e) {
+            throw new IOException(
+                    "The MBR's issuer makes no good certificate at "
+                            + clock.instant()
+                            + ": "
+                            + e.getMessage()
+                            + ". Check this machine's clock.",
+                    e);
+        }
+    }
+
+    /**
+     * Writes an operator's folder, with the issuer and the shares of these domains.
+     *
+     * @param newest the MBR whose nodes the context names
+     * @return the context's file
+     */
+    public Path writeOperator(
+            Path home,
+            Mbr newest,
+            String name,
+            MemberCredentials credentials,
+            Map<UUID, DomainSecret> domains)
+            throws IOException {
+        Path context =
+                OperatorFolder.fill(
+                        home,
+                        newest.name(),
+                        OperatorContext.nodesOf(newest),
+                        name,
+                        credentials,
+                        keys.issuer());
+        for (Map.Entry<UUID, DomainSecret> domain : domains.entrySet()) {
+            DomainEnrolmentKey.of(domain.getKey(), domain.getValue())
+                    .save(OperatorContext.read(context).identity());
+        }
+        return context;
+    }
+
+    @Override
+    public void close() {
+        Arrays.fill(passphrase, '\0');
+    }
+}

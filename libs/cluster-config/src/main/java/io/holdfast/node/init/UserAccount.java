@@ -1,0 +1,278 @@
+package io.holdfast.node.init;
+
+import io.holdfast.node.api.AccountView;
+import io.holdfast.node.api.AccountView.Way;
+import io.holdfast.node.api.Moment;
+import io.holdfast.node.api.ResourceView;
+import io.holdfast.standard.FormatException;
+import io.holdfast.standard.Json;
+import io.holdfast.standard.Letters;
+import io.holdfast.standard.Resource;
+import io.holdfast.transport.pki.Pem;
+import io.holdfast.transport.tls.CertifiedRights;
+import io.holdfast.transport.tls.RevocationLookup;
+import java.security.SecureRandom;
+import java.security.cert.CertificateException;
+import java.security.cert.X509Certificate;
+import java.time.Instant;
+import java.util.Arrays;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+import java.util.TreeSet;
+import java.util.UUID;
+import java.util.concurrent.TimeUnit;
+import java.util.stream.Stream;
+
+/**
+ * The typed view of a resource of type {@code account}: a user or an API token. It is an operator whose folder the record keeps
+ * (ADR 18). The certificate is open, and says what the account may do. The {@link AccountSecrets} is sealed under a random
+ * key, the <em>opener</em>, and that under what its owner brings: a password, a link, a token, a single sign-on.
+ *
+ * @param name as in its certificate
+ * @param fields by the constants of this class
+ */
+public record UserAccount(UUID id, String name, Map<String, String> fields) {
+    /** How the names of tokens begin. */
+    public static final String TOKEN_PREFIX = "token.";
+
+    /** Its certificate and its issuer's, in PEM. */
+    public static final String CHAIN = "chain";
+
+    /** The sealed wallet. */
+    public static final String WALLET = "wallet";
+
+    /** The sealed opener. */
+    public static final String LOCK = "lock";
+
+    /** The name of its {@link Way}. */
+    public static final String WAY = "way";
+
+    /** What its way needs: the salt of a password, the end of a link, who the person is at the provider. */
+    public static final String DETAIL = "detail";
+
+    /** The operator who made it. */
+    public static final String BY = "by";
+
+    /** Ended sessions and used codes. */
+    public static final String SPENT = "spent";
+
+    /** The problem of an account whose certificate is revoked. */
+    public static final String REVOKED = "revoked";
+
+    private static final int LONGEST_PASSWORD = 256;
+    private static final int MAX_FIELD_CHARS = 64 << 10;
+    private static final Set<String> FIELDS = Set.of(CHAIN, WALLET, LOCK, WAY, DETAIL, BY, SPENT);
+
+    /** Copies the map. */
+    public UserAccount {
+        fields = Map.copyOf(fields);
+    }
+
+    /** Reads a resource. */
+    public static UserAccount of(Resource resource) {
+        return new UserAccount(resource.id(), resource.name(), resource.info());
+    }
+
+    /** A new one, yet without a wallet. */
+    public static UserAccount begin(UUID id, String name, List<X509Certificate> chain, String by) {
+        return new UserAccount(id, name, Map.of(CHAIN, Pem.text(chain), BY, by, SPENT, ""));
+    }
+
+    /** The resource of this view, with each field read once. @throws FormatException naming the field */
+    public Resource toResource() {
+        fields.forEach((key, value) -> {
+            if (!FIELDS.contains(key) || value.length() > MAX_FIELD_CHARS) {
+                throw new FormatException(
+                        "field of account " + name,
+                        key,
+                        0,
+                        "one of " + new TreeSet<>(FIELDS) + ", of at most 64 KiB");
+            }
+        });
+        var _ = chain();
+        var _ = linkEnd();
+        if ((way() == Way.TOKEN) != name.startsWith(TOKEN_PREFIX)) {
+            throw new FormatException(
+                    "account",
+                    name,
+                    0,
+                    "'" + TOKEN_PREFIX + "' before the names of tokens, and of no others");
+        }
+        return new Resource(
+                id, "", "", name, Resource.Type.ACCOUNT, fields, Optional.empty(), Map.of());
+    }
+
+    /** One field; empty text when it is not there. */
+    public String field(String key) {
+        return fields.getOrDefault(key, "");
+    }
+
+    /** The same with some fields set. */
+    public UserAccount with(Map<String, String> more) {
+        Map<String, String> next = new HashMap<>(fields);
+        next.putAll(more);
+        return new UserAccount(id, name, next);
+    }
+
+    /** Its certificate, then its issuer's. */
+    public List<X509Certificate> chain() {
+        return Pem.certificates(field(CHAIN));
+    }
+
+    /** Whether it is a data owner's, who signs in at a portal and nowhere else. */
+    public boolean isOwner() {
+        return CertifiedRights.orNone(chain().getFirst()).isOwner();
+    }
+
+    /** What opens it. */
+    public Way way() {
+        return Stream.of(Way.values())
+                .filter(way -> way.name().equals(field(WAY)))
+                .findFirst()
+                .orElseThrow(() ->
+                        new FormatException(
+                                "way of account " + name,
+                                field(WAY),
+                                0,
+                                Arrays.toString(Way.values())));
+    }
+
+    /** Until when its link works; empty when it has none. */
+    public Optional<Instant> linkEnd() {
+        if (way() != Way.LINK) {
+            return Optional.empty();
+        }
+        if (!field(DETAIL).matches("\\d{1,11}")) {
+            throw new FormatException(
+                    "end of the link of " + name, field(DETAIL), 0, "seconds since 1970");
+        }
+        return Optional.of(Instant.ofEpochSecond(Long.parseLong(field(DETAIL))));
+    }
+
+    /** What people are shown of it. */
+    public AccountView view(RevocationLookup revocations, Instant now) {
+        X509Certificate own = chain().getFirst();
+        Instant until = linkEnd().orElse(own.getNotAfter().toInstant());
+        String problem = now.isBefore(until) ? null : "ended";
+        try {
+            revocations.check(own);
+        } catch (CertificateException e) {
+            problem = REVOKED;
+        }
+        return new AccountView(
+                id,
+                name,
+                CertifiedRights.orNone(own).toString(),
+                way(),
+                way().needsProvider() ? field(DETAIL) : null,
+                Moment.of(TimeUnit.SECONDS.toMicros(until.getEpochSecond())),
+                problem,
+                field(BY),
+                field(CHAIN));
+    }
+
+    /** Any resource without what is sealed for people: who had that could guess passwords at leisure. */
+    public static ResourceView withoutSecrets(ResourceView view) {
+        if (view.type().equals(Resource.Type.ACCOUNT.word())) {
+            return view.without(LOCK).without(WALLET).without(DETAIL).without(SPENT).without(CHAIN);
+        }
+        return view.type().equals(Resource.Type.SIGN_ON.word())
+                ? view.without(SsoConfig.SECRET)
+                : view;
+    }
+
+    /** Why a password will not do for a name; empty when it will. */
+    public static Optional<String> weakness(String name, String password) {
+        if (password.length() < AccountView.SHORTEST_PASSWORD
+                || password.length() > LONGEST_PASSWORD) {
+            return Optional.of(
+                    "A password has "
+                            + AccountView.SHORTEST_PASSWORD
+                            + " to "
+                            + LONGEST_PASSWORD
+                            + " characters.");
+        }
+        if (password.matches("(?i)(p[a@]ssw[o0]rd|holdfast|qwerty(uiop)?)+\\d{0,8}!?")) {
+            return Optional.of("That password is among the first that anybody would try.");
+        }
+        String rest = password.transform(Letters::lower).replace(name, "");
+        return rest.chars().distinct().count() < 5
+                ? Optional.of(
+                        "That password is little more than the name, or a few letters repeated.")
+                : Optional.empty();
+    }
+
+    /** The same, opened by a password alone from now on, and by its second factor where the wallet has one. Runs Argon2id. */
+    public UserAccount underPassword(
+            String password, AccountSecrets secrets, SealingKey opener, SecureRandom random) {
+        String salt = SealingKey.random(random).print();
+        return holding(
+                        secrets,
+                        opener,
+                        secrets.factor().isPresent() ? Way.PASSWORD_AND_CODE : Way.PASSWORD,
+                        salt,
+                        random)
+                .locked(SealingKey.ofPassword(password, salt), "", opener, random);
+    }
+
+    /** The same, opened by a link until a password is chosen there. */
+    public UserAccount underLink(
+            AccountToken link, Instant until, AccountSecrets secrets, SecureRandom random) {
+        SealingKey opener = SealingKey.random(random);
+        return holding(secrets, opener, Way.LINK, Long.toString(until.getEpochSecond()), random)
+                .locked(link.secret(), "", opener, random);
+    }
+
+    /** The same, opened by a token. */
+    public UserAccount underToken(AccountToken token, AccountSecrets secrets, SecureRandom random) {
+        SealingKey opener = SealingKey.random(random);
+        return holding(secrets, opener, Way.TOKEN, "", random)
+                .locked(token.secret(), "", opener, random);
+    }
+
+    UserAccount holding(
+            AccountSecrets secrets,
+            SealingKey opener,
+            Way way,
+            String detail,
+            SecureRandom random) {
+        return with(
+                Map.of(
+                        WAY,
+                        way.name(),
+                        DETAIL,
+                        detail,
+                        WALLET,
+                        opener.close("wallet " + id, secrets.print(), random)));
+    }
+
+    UserAccount locked(
+            SealingKey brought, String provider, SealingKey opener, SecureRandom random) {
+        return with(Map.of(LOCK, brought.close(purpose(provider), opener.print(), random)));
+    }
+
+    /** What the lock is bound to: whoever changes any of it in the record breaks the lock. */
+    String purpose(String provider) {
+        return Json.strings(List.of(id.toString(), name, field(WAY), field(DETAIL), provider))
+                .print();
+    }
+
+    /** The opener; empty unless that is the account's password, link or token. */
+    public Optional<SealingKey> opener(SealingKey brought) {
+        return brought.open(purpose(""), field(LOCK)).flatMap(SealingKey::parse);
+    }
+
+    /** The wallet; empty when that is not its opener, or not any more. */
+    public Optional<AccountSecrets> wallet(SealingKey opener) {
+        return opener.open("wallet " + id, field(WALLET)).map(AccountSecrets::parse);
+    }
+
+    /** Nothing that is sealed. */
+    @Override
+    public String toString() {
+        return "Account[" + name + "]";
+    }
+}

@@ -1,0 +1,298 @@
+package io.holdfast.node.resourcefile;
+
+import io.holdfast.common.config.ConfigException;
+import io.holdfast.node.api.Requests;
+import io.holdfast.node.api.ResourceView;
+import io.holdfast.node.init.ClusterInit;
+import io.holdfast.node.resourcefile.ResourceYamlFile.Entry;
+import io.holdfast.standard.BooleanParser;
+import io.holdfast.standard.FormatException;
+import io.holdfast.standard.Resource;
+import io.holdfast.standard.ResourceFields;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.HashSet;
+import java.util.LinkedHashMap;
+import java.util.LinkedHashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+import java.util.UUID;
+import java.util.function.Supplier;
+
+/**
+ * The changes that make the resource DB match a file. Pure.
+ *
+ * @param changes those that add or change, each after what it names; then those that remove, each before it
+ * @param others resources that are in the record alone, as {@code schedule weekly}: they stay
+ */
+public record ApplyPlan(List<Change> changes, List<String> others) {
+    /** Copies the lists. */
+    public ApplyPlan {
+        changes = List.copyOf(changes);
+        others = List.copyOf(others);
+    }
+
+    /** What becomes of a resource. */
+    public enum Verb {
+        /** It is new. */
+        ADD("+"),
+        /** Some of its fields are others. */
+        CHANGE("~"),
+        /** It goes. */
+        REMOVE("-");
+
+        private final String sign;
+
+        Verb(String sign) {
+            this.sign = sign;
+        }
+
+        /** As it stands before a line. */
+        public String sign() {
+            return sign;
+        }
+    }
+
+    /**
+     * A change of one resource.
+     *
+     * @param resource as it is to be written, with the version that it replaces; as it is, where it goes
+     * @param fields what becomes of each of its fields that changes
+     */
+    public record Change(
+            Verb verb, ResourceKind kind, ResourceView resource, List<Difference> fields) {
+        /** Copies the list. */
+        public Change {
+            fields = List.copyOf(fields);
+        }
+    }
+
+    /**
+     * A field that changes.
+     *
+     * @param key as in a file
+     * @param before empty where it was not set
+     * @param after empty where it will not be
+     */
+    public record Difference(String key, String before, String after) {}
+
+    /** Whether the record is as the file says. */
+    public boolean isEmpty() {
+        return changes.isEmpty();
+    }
+
+    /** Changes of some kind, in their order. */
+    public List<Change> of(Verb verb) {
+        return changes.stream().filter(c -> c.verb() == verb).toList();
+    }
+
+    /** All changes in one request. */
+    public Requests.Changes request() {
+        return new Requests.Changes(
+                changes.stream()
+                        .filter(c -> c.verb() != Verb.REMOVE)
+                        .map(Change::resource)
+                        .toList(),
+                of(Verb.REMOVE).stream().map(c -> c.resource().id()).toList());
+    }
+
+    /**
+     * Compares a file with the record.
+     *
+     * @param name of the file, for errors
+     * @param prune whether what stands in the record alone is to go; of a type that the file has no section for,
+     *     nothing goes
+     * @param ids new identities
+     * @throws ConfigException with every entry that is wrong, or names what will not be there
+     */
+    public static ApplyPlan of(
+            String name,
+            ResourceYamlFile file,
+            List<ResourceView> record,
+            boolean prune,
+            Supplier<UUID> ids)
+            throws ConfigException {
+        Map<String, ResourceView> known = new LinkedHashMap<>();
+        for (ResourceView view : record) {
+            ResourceKind.of(ResourceView.typeOf(view.type()))
+                    .ifPresent(kind -> known.put(kind.called(view.name()), view));
+        }
+        List<Change> changes = new ArrayList<>();
+        List<ConfigException.Problem> problems = new ArrayList<>();
+        Set<String> wanted = new HashSet<>();
+        Set<ResourceKind> kinds = new HashSet<>();
+        for (Entry entry : file.entries()) {
+            wanted.add(entry.kind().called(entry.name()));
+            kinds.add(entry.kind());
+            try {
+                change(
+                                entry,
+                                Optional.ofNullable(known.get(entry.kind().called(entry.name()))),
+                                ids)
+                        .ifPresent(changes::add);
+            } catch (FormatException e) {
+                problems.add(
+                        new ConfigException.Problem(entry.line(), String.valueOf(e.getMessage())));
+            }
+        }
+        List<String> others = new ArrayList<>();
+        List<Change> removals = new ArrayList<>();
+        known.forEach((called, view) -> {
+            ResourceKind kind = ResourceKind.of(ResourceView.typeOf(view.type())).orElseThrow();
+            if (wanted.contains(called)) {
+                return;
+            }
+            if (prune && kinds.contains(kind)) {
+                removals.add(new Change(Verb.REMOVE, kind, view, List.of()));
+            } else {
+                others.add(called);
+            }
+        });
+        removals.sort((a, b) -> b.kind().compareTo(a.kind()));
+        changes.addAll(removals);
+        problems.addAll(dangling(file, record, removals));
+        problems.addAll(shared(file));
+        if (!problems.isEmpty()) {
+            throw new ConfigException(name, ResourceYamlFile.sorted(problems));
+        }
+        return new ApplyPlan(changes, others);
+    }
+
+    /** What one resource needs to become as some words say; empty when it is so. */
+    public static Optional<Change> change(
+            Entry entry, Optional<ResourceView> known, Supplier<UUID> ids) {
+        ResourceKind kind = entry.kind();
+        Optional<Resource> old = known.map(ResourceView::toResource).map(ResourceFields::canonical);
+        Resource next =
+                kind.resource(
+                        known.map(ResourceView::id).orElseGet(ids),
+                        entry.name(),
+                        entry.words(),
+                        entry.comment(),
+                        old);
+        if (old.isPresent() && old.get().equals(next)) {
+            return Optional.empty();
+        }
+        Map<String, String> before = old.map(kind::words).orElse(Map.of());
+        Map<String, String> after = kind.words(next);
+        Set<String> keys = new LinkedHashSet<>(after.keySet());
+        keys.addAll(before.keySet());
+        List<Difference> fields =
+                new ArrayList<>(
+                        keys.stream()
+                                .map(key ->
+                                        new Difference(
+                                                key,
+                                                before.getOrDefault(key, ""),
+                                                after.getOrDefault(key, "")))
+                                .filter(d -> !d.before().equals(d.after()))
+                                .toList());
+        // A file from before a move must not take the client back into the shared domain unnoticed.
+        if (before.containsKey("domainKey") && !entry.words().containsKey("domainKey")) {
+            throw new FormatException(
+                    kind.called(entry.name()) + ", 'domainKey'",
+                    "",
+                    0,
+                    "'"
+                            + before.get("domainKey")
+                            + "', which it has; or '"
+                            + ClusterInit.DOMAIN_KEY
+                            + "', to move it there");
+        }
+        if (fields.isEmpty()) {
+            fields.add(
+                    new Difference(
+                            ResourceKind.COMMENT,
+                            old.map(o -> o.optional().getOrDefault(ResourceKind.COMMENT, ""))
+                                    .orElse(""),
+                            entry.comment()));
+        }
+        return Optional.of(
+                new Change(
+                        old.isPresent() ? Verb.CHANGE : Verb.ADD,
+                        kind,
+                        ResourceView.of(next, known.map(ResourceView::version).orElse(-1L)),
+                        fields));
+    }
+
+    /** Names in the file that stand for nothing: the record would refuse them, without the line. */
+    private static List<ConfigException.Problem> dangling(
+            ResourceYamlFile file, List<ResourceView> record, List<Change> removals) {
+        Map<String, Set<String>> names = new HashMap<>();
+        record.forEach(r -> names.computeIfAbsent(r.type(), _ -> new HashSet<>()).add(r.name()));
+        removals.forEach(c ->
+                names.getOrDefault(c.resource().type(), new HashSet<>())
+                        .remove(c.resource().name()));
+        for (Entry entry : file.entries()) {
+            names.computeIfAbsent(entry.kind().type().word(), _ -> new HashSet<>())
+                    .add(entry.name());
+        }
+        List<ConfigException.Problem> problems = new ArrayList<>();
+        for (Entry entry : file.entries()) {
+            for (ResourceField field : entry.kind().fields()) {
+                String value = entry.words().getOrDefault(field.key(), "");
+                if (field.names().isEmpty() || value.isEmpty()) {
+                    continue;
+                }
+                String type = field.names().get().word();
+                Set<String> there = names.getOrDefault(type, Set.of());
+                if (!there.contains(value)) {
+                    problems.add(
+                            new ConfigException.Problem(
+                                    entry.line(),
+                                    entry.kind().called(entry.name())
+                                            + " names the "
+                                            + type
+                                            + " '"
+                                            + value
+                                            + "', which there is not"
+                                            + known(there)));
+                }
+            }
+        }
+        return problems;
+    }
+
+    /** Two agents cannot listen at one address; a retired client's is free. */
+    private static List<ConfigException.Problem> shared(ResourceYamlFile file) {
+        Map<String, String> holders = new HashMap<>();
+        List<ConfigException.Problem> problems = new ArrayList<>();
+        for (Entry entry : file.entries()) {
+            if (entry.kind() != ResourceKind.CLIENT
+                    || BooleanParser.tryParse(entry.words().getOrDefault("retired", ""))
+                            .orElse(false)) {
+                continue;
+            }
+            for (String key : List.of("address", "drAddress")) {
+                String address = ResourceKind.withAgentPort(entry.words().getOrDefault(key, ""));
+                String holder =
+                        address.isEmpty() ? null : holders.putIfAbsent(address, entry.name());
+                if (holder != null) {
+                    problems.add(
+                            new ConfigException.Problem(
+                                    entry.line(),
+                                    entry.kind().called(entry.name())
+                                            + ": address "
+                                            + address
+                                            + " is that of client "
+                                            + holder
+                                            + " already"));
+                }
+            }
+        }
+        return problems;
+    }
+
+    private static String known(Set<String> names) {
+        return names.isEmpty()
+                ? ""
+                : "; there is "
+                        + names.stream()
+                                .sorted()
+                                .limit(8)
+                                .collect(java.util.stream.Collectors.joining(", "))
+                        + (names.size() > 8 ? ", ..." : "");
+    }
+}

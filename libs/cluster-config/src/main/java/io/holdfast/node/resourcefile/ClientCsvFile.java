@@ -1,0 +1,186 @@
+package io.holdfast.node.resourcefile;
+
+import io.holdfast.common.config.ConfigException;
+import io.holdfast.node.resourcefile.CsvRows.Row;
+import io.holdfast.standard.Letters;
+import java.util.ArrayList;
+import java.util.Collections;
+import java.util.HashMap;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.function.Consumer;
+import java.util.regex.Pattern;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
+
+/**
+ * A table of clients as CSV. Its header names the columns: {@code name}, and any option of {@code client add}.
+ * Several values in one cell have {@code ;} or a line break between them. Pure.
+ */
+public final class ClientCsvFile {
+    /** Some 100,000 clients. */
+    public static final int MOST_CHARS = 16 << 20;
+
+    private static final String NAME_COLUMN = "name";
+    private static final List<Character> SEPARATORS = List.of(',', ';', '\t', '|');
+    private static final Pattern NAME = Pattern.compile("[A-Za-z0-9][A-Za-z0-9._-]{0,62}");
+    private static final Pattern NOT_IN_COLUMN_KEY = Pattern.compile("[^\\p{L}\\p{N}]");
+    private static final int MOST_PROBLEMS = 100;
+
+    private ClientCsvFile() {}
+
+    /**
+     * Its clients, with the values of the cells that are not empty.
+     *
+     * @param file its name, for messages
+     * @param warnings told of each line and column that is ignored
+     * @throws ConfigException with the lines that are wrong
+     */
+    public static List<ResourceYamlFile.Entry> parse(
+            String file, String text, Consumer<String> warnings) throws ConfigException {
+        if (text.length() > MOST_CHARS) {
+            throw new ConfigException(
+                    file + " has more than " + (MOST_CHARS >> 20) + " MiB; split it");
+        }
+        List<Row> rows = table(file, text.lines().toList(), warnings);
+        Row header = rows.getFirst();
+        Map<String, Integer> columns = columns(file, header, warnings);
+        List<ResourceYamlFile.Entry> entries = new ArrayList<>();
+        List<ConfigException.Problem> problems = new ArrayList<>();
+        Map<String, Integer> lines = new HashMap<>();
+        int width = header.cells().size();
+        int needed = 1 + Collections.max(columns.values());
+        int nameAt = Objects.requireNonNull(columns.get(NAME_COLUMN));
+        for (Row row : rows) {
+            List<String> cells = row.cells();
+            boolean comment =
+                    cells.getFirst().startsWith("#") && (nameAt == 0 || cells.size() == 1);
+            if (comment || cells.equals(header.cells())) {
+                continue;
+            }
+            String wrong = "";
+            if (cells.size() < needed || !cells.stream().skip(width).allMatch(String::isEmpty)) {
+                wrong = "expected " + width + " cells, found " + cells.size();
+            } else {
+                String name = cells.get(nameAt);
+                Integer before = lines.putIfAbsent(name, row.line());
+                entries.add(
+                        new ResourceYamlFile.Entry(
+                                ResourceKind.CLIENT, name, values(columns, cells), "", row.line()));
+                if (!NAME.matcher(name).matches()) {
+                    wrong = "expected a name of letters, digits, '.', '_' and '-', at most 63";
+                } else if (before != null) {
+                    wrong = "client " + name + " stands in line " + before + " already";
+                }
+            }
+            if (!wrong.isEmpty() && problems.size() < MOST_PROBLEMS) {
+                problems.add(new ConfigException.Problem(row.line(), wrong));
+            }
+        }
+        if (!problems.isEmpty()) {
+            throw new ConfigException(file, problems);
+        }
+        if (entries.isEmpty()) {
+            throw new ConfigException(
+                    file, header.line(), "expected a line for each client below the columns");
+        }
+        return entries;
+    }
+
+    /** The rows from the header on. The header is the first line with a cell "name", and it shows the separator. */
+    private static List<Row> table(String file, List<String> lines, Consumer<String> warnings)
+            throws ConfigException {
+        List<String> ignored = new ArrayList<>();
+        for (int i = 0; i < lines.size() && ignored.size() < MOST_PROBLEMS; i++) {
+            String line = lines.get(i);
+            for (char separator : SEPARATORS) {
+                if (isHeader(line, separator)) {
+                    ignored.forEach(warnings);
+                    return CsvRows.read(
+                            file,
+                            String.join("\n", lines.subList(i, lines.size())),
+                            i + 1,
+                            separator);
+                }
+            }
+            if (!columnKey(line).matches("(sep)?") && !line.startsWith("#")) {
+                ignored.add(
+                        file + ":" + (i + 1) + ": this line is above the header and is ignored.");
+            }
+        }
+        throw noHeader(file, 1);
+    }
+
+    private static boolean isHeader(String line, char separator) {
+        return !line.startsWith("# ")
+                && Stream.of(line.split(Pattern.quote(String.valueOf(separator)), -1))
+                        .anyMatch(cell -> columnKey(cell).equals(NAME_COLUMN));
+    }
+
+    /** The position of each known column, by the key of its field. */
+    private static Map<String, Integer> columns(String file, Row header, Consumer<String> warnings)
+            throws ConfigException {
+        Map<String, String> known = new HashMap<>(Map.of(NAME_COLUMN, NAME_COLUMN));
+        ResourceKind.CLIENT
+                .fields()
+                .forEach(field -> known.put(columnKey(field.key()), field.key()));
+        Map<String, Integer> columns = new HashMap<>();
+        for (int i = 0; i < header.cells().size(); i++) {
+            String title = header.cells().get(i);
+            String key =
+                    known.getOrDefault(
+                            columnKey(title), known.get(columnKey(title).replaceFirst("s$", "")));
+            if (key == null) {
+                String column =
+                        title.isEmpty() ? (i + 1) + " has no title" : "'" + title + "' is unknown";
+                warnings.accept(
+                        file
+                                + ":"
+                                + header.line()
+                                + ": column "
+                                + column
+                                + " and is ignored. For the known ones, see: holdfast client add --help");
+            } else if (columns.put(key, i) != null) {
+                throw new ConfigException(
+                        file, header.line(), "column '" + title + "' stands twice");
+            }
+        }
+        if (!columns.containsKey(NAME_COLUMN)) {
+            throw noHeader(file, header.line());
+        }
+        return columns;
+    }
+
+    /** The same for {@code Run Limit}, {@code run_limit} and {@code --run-limit}. */
+    private static String columnKey(String title) {
+        return Letters.lower(NOT_IN_COLUMN_KEY.matcher(title).replaceAll(""));
+    }
+
+    private static Map<String, String> values(Map<String, Integer> columns, List<String> cells) {
+        Map<String, String> values = new LinkedHashMap<>();
+        for (ResourceField field : ResourceKind.CLIENT.fields()) {
+            Integer at = columns.get(field.key());
+            if (at != null && !cells.get(at).isEmpty()) {
+                values.put(field.key(), value(field, cells.get(at)));
+            }
+        }
+        return values;
+    }
+
+    private static String value(ResourceField field, String cell) {
+        if (field.isList()) {
+            return Stream.of(cell.split("[;\n]", -1))
+                    .map(String::strip)
+                    .filter(one -> !one.isEmpty())
+                    .collect(Collectors.joining("\n"));
+        }
+        return field.isTruth() ? Letters.lower(cell) : cell;
+    }
+
+    private static ConfigException noHeader(String file, int line) {
+        return new ConfigException(
+                file, line, "expected a header with a column 'name', as in name,address,source");
+    }
+}

@@ -1,0 +1,59 @@
+package io.holdfast.node.resourcefile;
+
+import java.util.ArrayList;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+
+/** The JSON schema of {@link ResourceYamlFile}: an editor completes and checks with it. */
+public final class ResourceFileSchema {
+    private ResourceFileSchema() {}
+
+    /** As a value to be printed in JSON. */
+    public static Map<String, Object> of() {
+        Map<String, Object> sections = new LinkedHashMap<>();
+        for (ResourceKind kind : ResourceKind.values()) {
+            Map<String, Object> section = new LinkedHashMap<>();
+            section.put("description", kind.description());
+            section.put("type", List.of("object", "null"));
+            section.put("additionalProperties", entry(kind));
+            sections.put(kind.section(), section);
+        }
+        Map<String, Object> schema = new LinkedHashMap<>();
+        schema.put("$schema", "http://json-schema.org/draft-07/schema#");
+        schema.put("title", "The resource DB of a Holdfast cluster");
+        schema.put("type", "object");
+        schema.put("properties", sections);
+        schema.put("additionalProperties", false);
+        return schema;
+    }
+
+    private static Map<String, Object> entry(ResourceKind kind) {
+        Map<String, Object> properties = new LinkedHashMap<>();
+        List<String> required = new ArrayList<>();
+        for (ResourceField field : kind.fields()) {
+            properties.put(
+                    field.key(),
+                    Map.of(
+                            "description",
+                            field.description(),
+                            "type",
+                            field.isTruth()
+                                    ? "boolean"
+                                    : field.isList() ? List.of("array", "string") : "string"));
+            if (field.required()) {
+                required.add(field.key());
+            }
+        }
+        properties.put("region", Map.of("description", "Region or department.", "type", "string"));
+        properties.put(
+                "notes",
+                Map.of("description", "Free fields: a text for each name.", "type", "object"));
+        Map<String, Object> entry = new LinkedHashMap<>();
+        entry.put("type", "object");
+        entry.put("properties", properties);
+        entry.put("required", required);
+        entry.put("additionalProperties", false);
+        return entry;
+    }
+}

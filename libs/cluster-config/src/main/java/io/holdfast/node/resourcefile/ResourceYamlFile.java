@@ -1,0 +1,292 @@
+package io.holdfast.node.resourcefile;
+
+import io.holdfast.common.config.ConfigException;
+import io.holdfast.common.config.YamlSection;
+import io.holdfast.node.api.ResourceView;
+import io.holdfast.standard.Resource;
+import java.io.StringWriter;
+import java.util.ArrayList;
+import java.util.Arrays;
+import java.util.Comparator;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.regex.Pattern;
+import java.util.stream.Collectors;
+import org.yaml.snakeyaml.DumperOptions;
+import org.yaml.snakeyaml.DumperOptions.FlowStyle;
+import org.yaml.snakeyaml.DumperOptions.ScalarStyle;
+import org.yaml.snakeyaml.Yaml;
+import org.yaml.snakeyaml.comments.CommentLine;
+import org.yaml.snakeyaml.comments.CommentType;
+import org.yaml.snakeyaml.nodes.MappingNode;
+import org.yaml.snakeyaml.nodes.Node;
+import org.yaml.snakeyaml.nodes.NodeTuple;
+import org.yaml.snakeyaml.nodes.ScalarNode;
+import org.yaml.snakeyaml.nodes.SequenceNode;
+import org.yaml.snakeyaml.nodes.Tag;
+
+/**
+ * The resource DB as people write it, in YAML:
+ *
+ * <pre>{@code
+ * groups:
+ *   # Accounts and their servers.
+ *   sales:
+ *     schedule: nightly
+ *     policy: gold
+ *     device: storage
+ * }</pre>
+ *
+ * <p>A comment directly above a resource is kept with it in the record, and printed again.
+ *
+ * @param entries in the order of the file
+ */
+public record ResourceYamlFile(List<Entry> entries) {
+    private static final int MAX_CHARS = 64 << 20;
+    private static final int MAX_LINE = 16 << 10;
+    private static final int MAX_COMMENT = 2000;
+    private static final Pattern SECOND_PATH = Pattern.compile("[ ,;]/");
+
+    /** Copies the list. */
+    public ResourceYamlFile {
+        entries = List.copyOf(entries);
+    }
+
+    /**
+     * A resource in a file.
+     *
+     * @param kind its type
+     * @param name unique among its type
+     * @param words its fields, by their keys
+     * @param comment the lines above it
+     * @param line where it stands, 1-based
+     */
+    public record Entry(
+            ResourceKind kind, String name, Map<String, String> words, String comment, int line) {
+        /** Copies the map in its order. */
+        public Entry {
+            words = java.util.Collections.unmodifiableMap(new LinkedHashMap<>(words));
+        }
+    }
+
+    /**
+     * Reads a file.
+     *
+     * @param name of the file, for errors
+     * @throws ConfigException with every problem that it has, each with its line
+     */
+    public static ResourceYamlFile parse(String name, String text) throws ConfigException {
+        if (text.length() > MAX_CHARS || text.lines().anyMatch(l -> l.length() > MAX_LINE)) {
+            throw new ConfigException(
+                    name,
+                    List.of(
+                            new ConfigException.Problem(
+                                    1, "is larger than 64 MiB, or has a line of 16 KiB")));
+        }
+        List<ConfigException.Problem> problems = new ArrayList<>();
+        YamlSection top =
+                YamlSection.read(
+                        name,
+                        text,
+                        "sections: "
+                                + Arrays.stream(ResourceKind.values())
+                                        .map(ResourceKind::section)
+                                        .collect(Collectors.joining(", ")),
+                        problems);
+        List<String> lines = text.lines().toList();
+        List<Entry> entries = new ArrayList<>();
+        for (ResourceKind kind : ResourceKind.values()) {
+            if (!top.keys().contains(kind.section()) || isEmpty(top, kind.section())) {
+                continue;
+            }
+            YamlSection section = top.section(kind.section(), false);
+            for (String key : section.keys()) {
+                entries.add(entry(kind, section, key, above(lines, section.lineOf(key))));
+            }
+        }
+        top.end();
+        if (!problems.isEmpty()) {
+            throw new ConfigException(name, sorted(problems));
+        }
+        return new ResourceYamlFile(entries);
+    }
+
+    /** Warnings about values that are valid but probably not meant: several sources written as one. */
+    public List<String> warnings(String file) {
+        List<String> warnings = new ArrayList<>();
+        for (Entry entry : entries) {
+            entry.words()
+                    .getOrDefault("source", "")
+                    .lines()
+                    .filter(SECOND_PATH.asPredicate())
+                    .forEach(source ->
+                            warnings.add(
+                                    file
+                                            + ":"
+                                            + entry.line()
+                                            + ": source '"
+                                            + source
+                                            + "' is read as one path. For several, use a list in YAML, or ';' between them in CSV."));
+        }
+        return warnings;
+    }
+
+    /** The lines of comment directly above a line, without their signs; empty for none. */
+    private static String above(List<String> lines, int line) {
+        int end = Math.min(line - 1, lines.size()); // YAML knows more ends of a line
+        int first = end;
+        while (first > 0 && lines.get(first - 1).strip().startsWith("#")) {
+            first--;
+        }
+        return lines.subList(first, end).stream()
+                .map(l -> l.strip().replaceFirst("^# ?", ""))
+                .collect(Collectors.joining("\n"));
+    }
+
+    static List<ConfigException.Problem> sorted(List<ConfigException.Problem> problems) {
+        return problems.stream()
+                .sorted(Comparator.comparingInt(ConfigException.Problem::line))
+                .toList();
+    }
+
+    /** {@code clients:} with nothing below it. */
+    private static boolean isEmpty(YamlSection top, String key) {
+        if (!top.isSection(key) && top.isBlank(key)) {
+            top.skip(key);
+            return true;
+        }
+        return false;
+    }
+
+    private static Entry entry(ResourceKind kind, YamlSection section, String key, String comment) {
+        YamlSection body = section.section(key, false);
+        Map<String, String> words = new LinkedHashMap<>();
+        for (ResourceField field : kind.fields()) {
+            if (field.isList()) {
+                body.refuseJoinedLines(field.key());
+            }
+            if (field.isList() && body.isList(field.key())) {
+                words.put(
+                        field.key(),
+                        String.join(
+                                "\n",
+                                body.list(
+                                        field.key(), false, "a list of texts", v -> !v.isBlank())));
+            } else if (!body.isBlank(field.key())) {
+                body.text(field.key(), field.required(), field.label())
+                        .ifPresent(value -> words.put(field.key(), value));
+            } else {
+                body.skip(field.key());
+            }
+        }
+        if (body.keys().contains("region")) {
+            body.text("region", false, "a region or department")
+                    .ifPresent(value -> words.put("region", value));
+        }
+        if (body.keys().contains("notes")) {
+            YamlSection notes = body.section("notes", false);
+            for (String note : notes.keys()) {
+                notes.text(note, false, "a text")
+                        .ifPresent(value -> words.put(ResourceKind.NOTE + note, value));
+            }
+        }
+        body.end();
+        if (comment.length() > MAX_COMMENT) {
+            section.problem(key, "has a comment of more than " + MAX_COMMENT + " characters");
+        }
+        return new Entry(kind, key, words, comment, section.lineOf(key));
+    }
+
+    // ---------------------------------------------------------------- printing
+
+    /**
+     * The file of some resources; what programs alone write is left out.
+     *
+     * @param header lines for the top
+     */
+    public static String print(List<Resource> resources, List<String> header) {
+        List<NodeTuple> sections = new ArrayList<>();
+        for (ResourceKind kind : ResourceKind.values()) {
+            List<NodeTuple> body =
+                    resources.stream()
+                            .filter(r -> r.type() == kind.type())
+                            .sorted(Comparator.comparing(Resource::name))
+                            .map(r -> tuple(kind, r))
+                            .toList();
+            if (!body.isEmpty()) {
+                ScalarNode key = scalar(kind.section(), false);
+                List<CommentLine> above = new ArrayList<>();
+                if (sections.isEmpty()) {
+                    header.forEach(line -> above.add(comment(line)));
+                }
+                above.add(new CommentLine(null, null, "", CommentType.BLANK_LINE));
+                key.setBlockComments(above);
+                sections.add(new NodeTuple(key, mapping(body)));
+            }
+        }
+        DumperOptions options = new DumperOptions();
+        options.setProcessComments(true);
+        options.setDefaultFlowStyle(FlowStyle.BLOCK);
+        options.setSplitLines(false);
+        options.setAllowUnicode(true);
+        StringWriter text = new StringWriter();
+        new Yaml(options).serialize(mapping(sections), text);
+        return text.toString();
+    }
+
+    private static NodeTuple tuple(ResourceKind kind, Resource resource) {
+        ScalarNode key = scalar(resource.name(), false);
+        String comment = resource.optional().getOrDefault(ResourceKind.COMMENT, "");
+        if (!comment.isEmpty()) {
+            key.setBlockComments(comment.lines().map(ResourceYamlFile::comment).toList());
+        }
+        List<NodeTuple> fields = new ArrayList<>();
+        List<NodeTuple> notes = new ArrayList<>();
+        kind.words(resource)
+                .forEach((word, value) -> {
+                    if (word.startsWith(ResourceKind.NOTE)) {
+                        notes.add(
+                                new NodeTuple(
+                                        scalar(word.substring(ResourceKind.NOTE.length()), false),
+                                        scalar(value, false)));
+                    } else {
+                        fields.add(new NodeTuple(scalar(word, false), value(kind, word, value)));
+                    }
+                });
+        if (!notes.isEmpty()) {
+            fields.add(new NodeTuple(scalar("notes", false), mapping(notes)));
+        }
+        return new NodeTuple(key, mapping(fields));
+    }
+
+    private static Node value(ResourceKind kind, String word, String value) {
+        Optional<ResourceField> field =
+                kind.fields().stream().filter(f -> f.key().equals(word)).findFirst();
+        boolean alone = field.filter(ResourceField::required).isPresent() && !value.contains("\n");
+        return field.filter(ResourceField::isList).isPresent() && !alone
+                ? new SequenceNode(
+                        Tag.SEQ,
+                        value.lines().map(v -> (Node) scalar(v, false)).toList(),
+                        FlowStyle.BLOCK)
+                : scalar(value, field.filter(ResourceField::isTruth).isPresent());
+    }
+
+    /** The comment that a resource keeps; empty for none. */
+    public static String comment(ResourceView resource) {
+        return resource.optional().getOrDefault(ResourceKind.COMMENT, "");
+    }
+
+    private static CommentLine comment(String line) {
+        return new CommentLine(null, null, line.isEmpty() ? "" : " " + line, CommentType.BLOCK);
+    }
+
+    private static Node mapping(List<NodeTuple> tuples) {
+        return new MappingNode(Tag.MAP, tuples, FlowStyle.BLOCK);
+    }
+
+    private static ScalarNode scalar(String text, boolean truth) {
+        return new ScalarNode(truth ? Tag.BOOL : Tag.STR, text, null, null, ScalarStyle.PLAIN);
+    }
+}

@@ -1,0 +1,41 @@
+package io.holdfast.node.config;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import java.util.Set;
+import org.junit.jupiter.api.Test;
+
+class NodeYamlEditorTest {
+    @Test
+    void aNodeThatTakesUpACatalogKeepsWhatPeopleHaveWritten() {
+        String yaml =
+                """
+                # In rack 4.
+                node: l2
+                roles:
+                  - backup-server
+                listen:
+                    host: '10.0.0.2' # eth1
+                    rest: 8443
+                raft:
+                  electionMinMillis: 500\
+                """;
+
+        assertThat(NodeYamlEditor.serving(yaml, Set.of(NodeConfig.BACKUP_SERVER), "SE", 9873))
+                .isEqualTo(
+                        """
+                        # In rack 4.
+                        node: l2
+                        roles: [backup-server, catalog-server]
+                        listen:
+                            host: '10.0.0.2' # eth1
+                            catalog: 9873
+                            rest: 8443
+                        raft:
+                          electionMinMillis: 500
+                        catalog:
+                          name: 'SE'
+                          database: sqlite
+                        """);
+    }
+}

@@ -1,0 +1,123 @@
+package io.holdfast.agent.method;
+
+import com.google.common.collect.MapMaker;
+import io.holdfast.standard.Identifier;
+import io.holdfast.transport.wire.RpcErrors;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.function.Function;
+
+/**
+ * The registry of an agent's backup methods. Finds the one that an identifier names, and checks its parameters. A method that was pushed
+ * takes the place of the one of its name that is built in. Thread-safe.
+ */
+public final class MethodRegistry {
+    private final Method usual;
+    private final Map<String, Method> builtIn = new LinkedHashMap<>();
+    private final Map<Method, String> packages = new MapMaker().weakKeys().makeMap();
+    private volatile Map<String, Method> byName = builtIn;
+
+    /**
+     * Gathers the methods that are built in.
+     *
+     * @param usual serves the identifiers that name no method
+     * @throws IllegalArgumentException when a method's name is taken: by another method, or by a parameter of the usual one
+     */
+    public MethodRegistry(Method usual, List<Method> others) {
+        this.usual = usual;
+        builtIn.put(usual.name(), usual);
+        for (Method other : others) {
+            requireFree(other.name());
+            if (builtIn.put(other.name(), other) != null) {
+                throw taken(other.name());
+            }
+        }
+    }
+
+    /** Refuses a name that is a parameter of the usual method. @throws IllegalArgumentException then */
+    public void requireFree(String name) {
+        if (usual.sourceParameters().words().contains(name)
+                || usual.targetParameters().words().contains(name)) {
+            throw taken(name);
+        }
+    }
+
+    private static IllegalArgumentException taken(String name) {
+        return new IllegalArgumentException("the name of method '" + name + "' is taken");
+    }
+
+    /** From now on these are all the methods that were pushed, by their packages' digests. Jobs that have begun keep theirs. */
+    public void pushed(Map<String, Method> pushed) {
+        Map<String, Method> next = new LinkedHashMap<>(builtIn);
+        pushed.forEach((sha256, method) -> {
+            packages.put(method, sha256);
+            next.put(method.name(), method);
+        });
+        byName = next;
+    }
+
+    /** The digest of a method's package, also when it serves no more; empty for one that is built in. */
+    public String packageOf(Method method) {
+        return packages.getOrDefault(method, "");
+    }
+
+    /** The method of a name that is built in, whether it serves or not. */
+    public Optional<Method> builtIn(String name) {
+        return Optional.ofNullable(builtIn.get(name));
+    }
+
+    /** The method of a name that serves. */
+    public Optional<Method> named(String name) {
+        return Optional.ofNullable(byName.get(name));
+    }
+
+    /** Every method that serves, the usual one first. */
+    public List<Method> all() {
+        return List.copyOf(byName.values());
+    }
+
+    /** The method that reads the input of a backup. Refuses an unknown method or parameter by name. */
+    public Method forSource(Identifier input) {
+        return checked(input, Method::sourceParameters);
+    }
+
+    /** The method that writes the output of a restore. Refuses an unknown method or parameter by name. */
+    public Method forTarget(Identifier output) {
+        return checked(output, Method::targetParameters);
+    }
+
+    private static Optional<String> firstWord(Identifier identifier) {
+        return identifier.params().stream()
+                .findFirst()
+                .filter(Identifier.Param.Positional.class::isInstance)
+                .map(Identifier.Param::value);
+    }
+
+    private Method checked(Identifier identifier, Function<Method, Parameters> side) {
+        Optional<Method> named = firstWord(identifier).map(byName::get);
+        Method method = named.orElse(byName.getOrDefault(usual.name(), usual));
+        Parameters known = side.apply(method);
+        for (int i = named.isPresent() ? 1 : 0; i < identifier.params().size(); i++) {
+            Identifier.Param param = identifier.params().get(i);
+            if (known.takes(param)) {
+                continue;
+            }
+            String name =
+                    param instanceof Identifier.Param.KeyValue(String key, _) ? key : param.value();
+            // Short, and without the identifier: a node cuts what an agent says at 300 characters.
+            if (i == 0 && firstWord(identifier).isPresent()) {
+                throw RpcErrors.refused(
+                        "Refused: this agent has no method '" + name + "'",
+                        "Correct the name, or add its package to the method repository. The agent has "
+                                + String.join(", ", byName.keySet()));
+            }
+            throw RpcErrors.refused(
+                    "Refused: method %s has no parameter '%s' (it has %s)"
+                            .formatted(method.name(), name, known.forms()),
+                    "Correct it, or add a package that knows it");
+        }
+        return method;
+    }
+}

@@ -1,0 +1,117 @@
+package io.holdfast.agent.piece;
+
+import io.holdfast.chunk.ChunkId;
+import io.holdfast.chunk.FrameDecoder;
+import io.holdfast.chunk.ManifestReader;
+import io.holdfast.chunk.Reference;
+import java.io.IOException;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.SequencedMap;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Prefetches the folder nodes that a walk will soon need. They are fetched level by level, so that a tree costs a round trip for each
+ * level and not for each folder. Holds about 16 MB at most. Not thread-safe.
+ */
+final class ManifestPrefetcher {
+    /** Nodes that one read asks for. */
+    static final int NODES = 256;
+
+    private static final int FETCH_BYTES = 4 << 20;
+    private static final int MOST_BYTES = 16 << 20;
+
+    /** What a node takes in memory beside its bytes, and each of its children. */
+    private static final int OBJECT_BYTES = 128;
+
+    /** The small nodes that were used last are kept: empty folders, above all, have the same one. */
+    private static final int USED_NODES = 64;
+
+    private static final int USED_BYTES = 4096;
+
+    private final FrameSource storage;
+    private final FrameDecoder decoder;
+    private final Map<ChunkId, FrameDecoder.Opened> ahead = new HashMap<>();
+    private final SequencedMap<ChunkId, FrameDecoder.Opened> used =
+            new LinkedHashMap<>(16, 0.75f, true);
+    private final ManifestReader fetched =
+            new ManifestReader(
+                    node -> Objects.requireNonNull(ahead.get(node.id())), HeapGuard.HEAP::require);
+    private int bytes;
+
+    ManifestPrefetcher(FrameSource storage, FrameDecoder decoder) {
+        this.storage = storage;
+        this.decoder = decoder;
+    }
+
+    /** Whether {@link #take} has this node. */
+    boolean has(Reference node) {
+        return ahead.containsKey(node.id()) || used.containsKey(node.id());
+    }
+
+    /** The node, if it was fetched; null if not. */
+    FrameDecoder.@Nullable Opened take(Reference node) {
+        FrameDecoder.Opened opened = ahead.remove(node.id());
+        if (opened == null) {
+            return used.get(node.id());
+        }
+        bytes -= memory(opened);
+        if (memory(opened) <= USED_BYTES) {
+            used.put(node.id(), opened);
+            if (used.size() > USED_NODES) {
+                used.pollFirstEntry();
+            }
+        }
+        return opened;
+    }
+
+    /**
+     * Fetches as many of these nodes as there is room for. A failure shows when the node is needed.
+     *
+     * @param deep whether the folders below them will be walked, too
+     */
+    void fetch(List<Reference> nodes, boolean deep) {
+        int limit = Math.min(MOST_BYTES, bytes + FETCH_BYTES);
+        try {
+            List<Reference> level = read(nodes, limit);
+            while (deep && !level.isEmpty()) {
+                List<Reference> below = new ArrayList<>();
+                for (int i = 0; i < level.size() && below.size() < NODES; i++) {
+                    below.addAll(fetched.folders(level.get(i)));
+                }
+                level = read(below, limit);
+            }
+        } catch (IOException e) {
+            // There is no more room, or damage: the walk asks for the rest one by one.
+        }
+    }
+
+    /** Reads the first of those that are not here yet, and answers which. */
+    private List<Reference> read(List<Reference> nodes, int limit) throws IOException {
+        Map<ChunkId, Reference> wanted = new LinkedHashMap<>();
+        nodes.stream().filter(node -> !has(node)).limit(NODES).forEach(n -> wanted.put(n.id(), n));
+        if (wanted.isEmpty() || bytes >= limit) {
+            return List.of();
+        }
+        storage.read(
+                List.copyOf(wanted.keySet()),
+                (id, frame) -> {
+                    if (bytes >= limit) {
+                        throw new IOException("enough nodes were read ahead");
+                    }
+                    FrameDecoder.Opened opened =
+                            decoder.open(Objects.requireNonNull(wanted.get(id)), frame);
+                    ahead.put(id, opened);
+                    bytes += memory(opened);
+                });
+        return List.copyOf(wanted.values());
+    }
+
+    private static int memory(FrameDecoder.Opened node) {
+        return node.plain().length + OBJECT_BYTES * (1 + node.children().size());
+    }
+}

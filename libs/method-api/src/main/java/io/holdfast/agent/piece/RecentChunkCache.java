@@ -1,0 +1,53 @@
+package io.holdfast.agent.piece;
+
+import io.holdfast.chunk.ChunkId;
+import io.holdfast.chunk.ChunkSealer;
+import io.holdfast.chunk.Reference;
+import java.nio.ByteBuffer;
+import java.util.Arrays;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The chunks that a job has sealed last, by fingerprint, so that a second copy of the same bytes costs
+ * one hash and is not compressed and encrypted again. Forgets: a chunk gives way to another one of the
+ * same slot. 5 MB, whatever the job reads. Thread-safe.
+ */
+final class RecentChunkCache {
+    private static final int SLOTS = 1 << 16;
+    private static final int KEY_AT = ChunkSealer.FINGERPRINT_BYTES + ChunkId.BYTES;
+    private static final int SLOT_BYTES = KEY_AT + Reference.KEY_BYTES;
+
+    /** Fingerprint, id, content key; a free slot is all zeros. */
+    private final byte[] slots = new byte[SLOTS * SLOT_BYTES];
+
+    /** How to refer to the bytes with this fingerprint; null when they are not known (any more). */
+    synchronized @Nullable Reference get(ByteBuffer fingerprint) {
+        int at = slot(fingerprint);
+        if (!ByteBuffer.wrap(slots, at, ChunkSealer.FINGERPRINT_BYTES).equals(fingerprint)) {
+            return null;
+        }
+        int id = at + ChunkSealer.FINGERPRINT_BYTES;
+        return Reference.of(
+                ChunkId.of(Arrays.copyOfRange(slots, id, id + ChunkId.BYTES)),
+                slots,
+                at + KEY_AT,
+                Reference.KEY_BYTES);
+    }
+
+    synchronized void put(ByteBuffer fingerprint, Reference reference) {
+        int at = slot(fingerprint);
+        fingerprint.get(fingerprint.position(), slots, at, ChunkSealer.FINGERPRINT_BYTES);
+        System.arraycopy(
+                reference.id().bytes(),
+                0,
+                slots,
+                at + ChunkSealer.FINGERPRINT_BYTES,
+                ChunkId.BYTES);
+        reference.copyKeyTo(slots, at + KEY_AT);
+    }
+
+    /** A keyed hash: any of its bits are as good as random. */
+    private static int slot(ByteBuffer fingerprint) {
+        return (fingerprint.getInt(fingerprint.position()) & SLOTS - 1) * SLOT_BYTES;
+    }
+}

@@ -1,0 +1,48 @@
+package io.holdfast.agent.stream;
+
+import java.io.IOException;
+import java.io.InputStream;
+
+/** A stream that is made one block after the other. For one thread. */
+public abstract class BlockInputStream extends InputStream {
+    /** What {@link #next} answers when there is no more. */
+    protected static final byte[] END = {};
+
+    private byte[] block = END;
+    private int at;
+    private boolean ended;
+
+    /** A stream that has not begun. */
+    protected BlockInputStream() {}
+
+    /** The next bytes; none at the end, and it is not asked again then. */
+    protected abstract byte[] next() throws IOException;
+
+    private boolean hasMore() throws IOException {
+        if (at == block.length && !ended) {
+            block = next();
+            at = 0;
+            ended = block.length == 0;
+        }
+        return !ended;
+    }
+
+    @Override
+    public int read() throws IOException {
+        return hasMore() ? block[at++] & 0xff : -1;
+    }
+
+    @Override
+    public int read(byte[] into, int offset, int length) throws IOException {
+        if (length == 0) {
+            return 0;
+        }
+        if (!hasMore()) {
+            return -1;
+        }
+        int count = Math.min(length, block.length - at);
+        System.arraycopy(block, at, into, offset, count);
+        at += count;
+        return count;
+    }
+}

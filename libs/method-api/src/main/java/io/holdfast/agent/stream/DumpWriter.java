@@ -1,0 +1,194 @@
+package io.holdfast.agent.stream;
+
+import io.holdfast.agent.piece.HeapGuard;
+import io.holdfast.agent.piece.JobMonitor;
+import io.holdfast.agent.piece.KnownChunk;
+import io.holdfast.agent.piece.PieceWriter;
+import io.holdfast.chunk.FileAttributes;
+import io.holdfast.chunk.ManifestEntry;
+import io.holdfast.chunk.Reference;
+import io.holdfast.chunk.Timestamp;
+import java.io.ByteArrayInputStream;
+import java.io.IOException;
+import java.io.InputStream;
+import java.nio.charset.StandardCharsets;
+import java.util.ArrayList;
+import java.util.Arrays;
+import java.util.Collections;
+import java.util.Comparator;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.UUID;
+
+/** Writes the streams of one source into a folder of the piece. For one thread. */
+public final class DumpWriter {
+    private final Context context;
+    private final Map<String, ManifestEntry> streams = new HashMap<>();
+    private final Map<String, DumpWriter> folders = new HashMap<>();
+
+    /**
+     * What all folders of one source share.
+     *
+     * @param micros when the backup began
+     */
+    record Context(
+            PieceWriter writer,
+            PieceWriter.Lane lane,
+            UUID job,
+            long micros,
+            boolean incremental,
+            Earlier earlier) {}
+
+    /** Finds the last dump of the source. */
+    interface Earlier {
+        Optional<StoredDump> find() throws IOException;
+    }
+
+    DumpWriter(Context context) {
+        this.context = context;
+    }
+
+    /** What the job reports to. */
+    public JobMonitor monitor() {
+        return context.writer().monitor();
+    }
+
+    /** The backup's job. */
+    public UUID job() {
+        return context.job();
+    }
+
+    /** Whether the order lets the method skip reading what it knows to be unchanged. */
+    public boolean incremental() {
+        return context.incremental();
+    }
+
+    /**
+     * Stores a stream to its end, and leaves it open.
+     *
+     * @param name of a file: not empty, without a slash
+     * @return how many bytes it had
+     */
+    public long add(String name, InputStream in) throws IOException {
+        List<KnownChunk> chunks = Collections.synchronizedList(new ArrayList<>());
+        context.writer().parts().reading(chunks);
+        BoundedDumpStream bounded = new BoundedDumpStream(in, chunks::size, HeapGuard.HEAP::spare);
+        long size;
+        try {
+            size = context.lane().stream(bounded, Map.of(), chunks);
+        } finally {
+            if (bounded.wasEnded()) {
+                // No part piece keeps them, and the job's other sources need the memory.
+                chunks.clear();
+            }
+        }
+        put(name, size, chunks.stream().map(KnownChunk::reference).toList());
+        monitor().countFile();
+        return size;
+    }
+
+    /** Stores some bytes. */
+    public long add(String name, byte[] bytes) throws IOException {
+        return add(name, new ByteArrayInputStream(bytes));
+    }
+
+    /** Stores what a program writes. @throws IOException unless it ends with exit code 0 */
+    public long add(String name, ExternalProgram program) throws IOException {
+        try (InputStream written = open(program)) {
+            return add(name, written);
+        }
+    }
+
+    /** What a program writes, for who reads it on its way into {@link #add}. Closing it ends the program. */
+    public InputStream open(ExternalProgram program) throws IOException {
+        return program.output(monitor(), InputStream.nullInputStream());
+    }
+
+    /**
+     * Notes a short fact as the name of an empty file, {@code key=value}. People see it in a listing, and the next backup
+     * can read it, which it cannot any content.
+     */
+    public void note(String key, String value) {
+        put(key + "=" + value, 0, List.of());
+    }
+
+    /** Takes a stream back. */
+    public void remove(String name) {
+        streams.remove(name);
+        folders.remove(name);
+    }
+
+    /** A folder in this one. What is in it does not count where the sizes of two dumps are compared. */
+    public DumpWriter folder(String name) {
+        return folders.computeIfAbsent(name, _ -> new DumpWriter(context));
+    }
+
+    /** The last dump of this source, if the storage has it. Its streams cannot be read, but {@link #keep} takes them. */
+    public Optional<StoredDump> before() throws IOException {
+        return context.earlier().find();
+    }
+
+    /** Adds the streams and notes of {@link #before}, without its folders. Nothing is read, sent or stored for it. */
+    public void keep(StoredDump before) {
+        before.files().forEach((name, file) -> put(name, file.size(), List.copyOf(file.content())));
+    }
+
+    private void put(String name, long size, List<Reference> content) {
+        streams.put(
+                name,
+                ManifestEntry.file(
+                        utf8(name), attributes(0600, context.micros()), size, 0, content));
+    }
+
+    /** Of the streams that stand in this very folder. */
+    long ownBytes() {
+        return streams.values().stream().mapToLong(ManifestEntry::size).sum();
+    }
+
+    /** Writes the folder's node. */
+    PieceWriter.Contents written(String name) throws IOException {
+        List<PieceWriter.Contents> all = new ArrayList<>();
+        streams.values().forEach(file -> all.add(new PieceWriter.Contents(file, file.size(), 1)));
+        for (Map.Entry<String, DumpWriter> folder : folders.entrySet()) {
+            all.add(folder.getValue().written(folder.getKey()));
+        }
+        return folder(context.lane(), name, context.micros(), all);
+    }
+
+    /** Writes a folder of what is written already. */
+    static PieceWriter.Contents folder(
+            PieceWriter.Lane lane, String name, long micros, List<PieceWriter.Contents> all)
+            throws IOException {
+        Reference node =
+                lane.folder(
+                        all.stream()
+                                .map(PieceWriter.Contents::top)
+                                .sorted(
+                                        Comparator.comparing(
+                                                ManifestEntry::name, Arrays::compareUnsigned))
+                                .toList());
+        return new PieceWriter.Contents(
+                ManifestEntry.directory(utf8(name), attributes(0700, micros), node),
+                all.stream().mapToLong(PieceWriter.Contents::bytes).sum(),
+                all.stream().mapToLong(PieceWriter.Contents::files).sum());
+    }
+
+    /** Where a dump is restored as files, root alone may read them. */
+    static FileAttributes attributes(int mode, long micros) {
+        return new FileAttributes(
+                mode,
+                0,
+                0,
+                "root",
+                "root",
+                Timestamp.ofNanos(micros * 1000),
+                0,
+                Collections.emptySortedMap());
+    }
+
+    private static byte[] utf8(String name) {
+        return name.getBytes(StandardCharsets.UTF_8);
+    }
+}

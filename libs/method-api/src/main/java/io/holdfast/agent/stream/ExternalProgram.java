@@ -1,0 +1,221 @@
+package io.holdfast.agent.stream;
+
+import io.holdfast.agent.piece.JobFailed;
+import io.holdfast.agent.piece.JobMonitor;
+import java.io.ByteArrayInputStream;
+import java.io.IOException;
+import java.io.InputStream;
+import java.nio.charset.StandardCharsets;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.stream.Stream;
+
+/**
+ * A program that a method runs. It gets nothing of the agent's environment, and no shell reads its arguments. Secrets belong
+ * into {@link #with}: every user of a machine can read a command line. Immutable.
+ */
+public final class ExternalProgram {
+    /** Where programs are looked for. */
+    public static final String PATH =
+            "/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin";
+
+    private static final int MOST_TEXT_BYTES = 16 << 20;
+
+    private final String name;
+    private final List<String> command;
+    private Map<String, String> environment = Map.of("PATH", PATH, "LANG", "C.UTF-8", "TZ", "UTC");
+    private Path folder = Path.of("/");
+    private String user = "";
+    private Optional<Duration> silence = Optional.empty();
+    private boolean readsAll = true;
+    private boolean mergesErrors;
+    private List<String> wrapper = List.of();
+
+    private ExternalProgram(String name, List<String> command) {
+        this.name = name;
+        this.command = List.copyOf(command);
+    }
+
+    /** @param name what the job's log and errors call it */
+    public static ExternalProgram of(String name, List<String> command) {
+        return new ExternalProgram(name, command);
+    }
+
+    /** A program of the system, by its name. */
+    public static ExternalProgram of(String... command) {
+        return new ExternalProgram(command[0], List.of(command));
+    }
+
+    private ExternalProgram copy(List<String> newCommand) {
+        ExternalProgram copy = new ExternalProgram(name, newCommand);
+        copy.environment = environment;
+        copy.folder = folder;
+        copy.user = user;
+        copy.silence = silence;
+        copy.readsAll = readsAll;
+        copy.mergesErrors = mergesErrors;
+        copy.wrapper = wrapper;
+        return copy;
+    }
+
+    /** With more arguments. */
+    public ExternalProgram and(String... arguments) {
+        return and(List.of(arguments));
+    }
+
+    /** With more arguments. */
+    public ExternalProgram and(List<String> arguments) {
+        return copy(Stream.concat(command.stream(), arguments.stream()).toList());
+    }
+
+    /** With a variable in its environment. */
+    public ExternalProgram with(String variable, String value) {
+        ExternalProgram copy = copy(command);
+        copy.environment = new HashMap<>(environment);
+        copy.environment.put(variable, value);
+        return copy;
+    }
+
+    /** In this folder, instead of {@code /}. */
+    public ExternalProgram in(Path workingFolder) {
+        ExternalProgram copy = copy(command);
+        copy.folder = workingFolder;
+        return copy;
+    }
+
+    /** As a user, by name or number; empty for the agent's own. Only an agent that runs as root can be another one. */
+    public ExternalProgram as(String otherUser) {
+        ExternalProgram copy = copy(command);
+        copy.user = otherUser;
+        return copy;
+    }
+
+    /** Ended when somebody has waited so long for its next byte. Without this, {@link JobMonitor#silence} counts. */
+    public ExternalProgram silentFor(Duration most) {
+        ExternalProgram copy = copy(command);
+        copy.silence = Optional.of(most);
+        return copy;
+    }
+
+    /** One that may end well before it has read all its input. */
+    public ExternalProgram mayStopReading() {
+        ExternalProgram copy = copy(command);
+        copy.readsAll = false;
+        return copy;
+    }
+
+    /** With stderr in its output instead of the job's log, for a caller that reads its messages. */
+    public ExternalProgram mergingErrors() {
+        ExternalProgram copy = copy(command);
+        copy.mergesErrors = true;
+        return copy;
+    }
+
+    /** Started by a command that confines it. That command chooses the user, so {@link #as} does not count. */
+    public ExternalProgram wrappedIn(List<String> confining) {
+        ExternalProgram copy = copy(command);
+        copy.wrapper = List.copyOf(confining);
+        return copy;
+    }
+
+    /** The file that would run. @throws JobFailed when it is not installed */
+    public Path file() throws JobFailed {
+        return Path.of(located(command.getFirst()));
+    }
+
+    /** Starts it. The caller closes the answer. */
+    public RunningProgram start(JobMonitor monitor) throws IOException {
+        monitor.checkCancelled();
+        List<String> line = new ArrayList<>(wrapper.isEmpty() ? asUser(monitor) : wrapper);
+        line.add(located(command.getFirst()));
+        line.addAll(command.subList(1, command.size()));
+        ProcessBuilder builder =
+                new ProcessBuilder(line)
+                        .directory(folder.toFile())
+                        .redirectErrorStream(mergesErrors);
+        builder.environment().clear();
+        builder.environment().putAll(environment);
+        return new RunningProgram(
+                name, builder.start(), monitor, silence.orElse(monitor.silence()));
+    }
+
+    private List<String> asUser(JobMonitor monitor) throws IOException {
+        if (user.isEmpty() || user.equals(System.getProperty("user.name"))) {
+            return List.of();
+        }
+        List<String> groups;
+        try {
+            JobMonitor quiet = new JobMonitor((_, _, _) -> {});
+            groups =
+                    List.of(
+                            "--regid=" + of("id", "-g", "--", user).text(quiet, ""),
+                            "--init-groups");
+        } catch (JobFailed e) {
+            if (!user.matches("[0-9]+")) {
+                throw new JobFailed(
+                        "There is no user '" + user + "' here, as whom " + name + " is to run");
+            }
+            groups = List.of("--regid=" + user, "--clear-groups"); // as that of a container
+        }
+        monitor.checkCancelled();
+        return Stream.of(List.of(located("setpriv"), "--reuid=" + user), groups, List.of("--"))
+                .flatMap(List::stream)
+                .toList();
+    }
+
+    private String located(String program) throws JobFailed {
+        return Stream.of(environment.getOrDefault("PATH", PATH).split(":"))
+                .map(place -> Path.of(place).resolve(program).toFile())
+                .filter(file -> file.isFile() && file.canExecute())
+                .findFirst()
+                .orElseThrow(() ->
+                        new JobFailed(
+                                "The program " + program + " is not installed on this client"))
+                .toString();
+    }
+
+    /**
+     * Starts it, and gives it an input in the background. When reading the input fails, the program is killed and never sees
+     * its end.
+     *
+     * @return what it writes; that ends only when the program has ended well. Closing it kills the program
+     */
+    public InputStream output(JobMonitor monitor, InputStream input) throws IOException {
+        RunningProgram running = start(monitor);
+        running.feed(input, readsAll);
+        return running.stdout();
+    }
+
+    /** Runs it to its end, as {@link #output}. What it writes goes to the job's log. */
+    public void run(JobMonitor monitor, InputStream input) throws IOException {
+        try (InputStream said = output(monitor, input)) {
+            new ProgramOutput(line -> monitor.say(name, line)).read(said);
+        }
+    }
+
+    /** Runs it to its end, and answers the little that it writes, without the last line break. */
+    public String text(JobMonitor monitor, String input) throws IOException {
+        String text = new String(bytes(monitor, input), StandardCharsets.UTF_8);
+        return text.endsWith("\n") ? text.substring(0, text.length() - 1) : text;
+    }
+
+    /** As {@link #text}, byte for byte. */
+    public byte[] bytes(JobMonitor monitor, String input) throws IOException {
+        try (InputStream said =
+                mayStopReading()
+                        .output(
+                                monitor,
+                                new ByteArrayInputStream(input.getBytes(StandardCharsets.UTF_8)))) {
+            byte[] all = said.readNBytes(MOST_TEXT_BYTES + 1);
+            if (all.length > MOST_TEXT_BYTES) {
+                throw new JobFailed(name + " has answered more than " + MOST_TEXT_BYTES + " bytes");
+            }
+            return all;
+        }
+    }
+}

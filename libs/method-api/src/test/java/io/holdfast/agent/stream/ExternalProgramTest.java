@@ -1,0 +1,92 @@
+package io.holdfast.agent.stream;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import io.holdfast.agent.piece.JobMonitor;
+import java.io.ByteArrayInputStream;
+import java.io.IOException;
+import java.io.InputStream;
+import java.io.SequenceInputStream;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.List;
+import java.util.concurrent.CancellationException;
+import java.util.concurrent.CopyOnWriteArrayList;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.api.io.TempDir;
+
+@Timeout(120)
+class ExternalProgramTest {
+    @TempDir Path dir;
+    private final List<String> log = new CopyOnWriteArrayList<>();
+    private final JobMonitor monitor = new JobMonitor((_, who, what) -> log.add(who + ": " + what));
+
+    private ExternalProgram shell(String script) {
+        return ExternalProgram.of("sh", "-c", script).in(dir);
+    }
+
+    @Test
+    void itHasNothingOfTheAgentsEnvironment() throws IOException {
+        assertThat(ExternalProgram.of("env").with("A", "b").text(monitor, "").lines())
+                .containsExactlyInAnyOrder(
+                        "A=b", "LANG=C.UTF-8", "TZ=UTC", "PATH=" + ExternalProgram.PATH);
+    }
+
+    @Test
+    void whatAFailingProgramHasWrittenHasNoEnd() {
+        assertThatThrownBy(() ->
+                        shell("echo half; seq 5000 >&2; echo disk gone >&2; exit 3")
+                                .text(monitor, ""))
+                .hasMessage("sh failed with exit code 3: 4999 5000 disk gone");
+        assertThat(log).hasSize(100).startsWith("sh: 1");
+        assertThatThrownBy(() -> ExternalProgram.of("no-such").text(monitor, ""))
+                .hasMessageContaining("not installed");
+    }
+
+    @Test
+    void aBrokenInputIsNeverTakenForAWholeOne() {
+        InputStream broken =
+                new SequenceInputStream(
+                        new ByteArrayInputStream(new byte[1 << 20]),
+                        new BlockInputStream() {
+                            @Override
+                            protected byte[] next() throws IOException {
+                                throw new IOException("storage lost");
+                            }
+                        });
+        assertThatThrownBy(() -> shell("cat | (cat > half; mv half whole)").run(monitor, broken))
+                .hasMessage("storage lost");
+        assertThat(dir.resolve("whole")).doesNotExist();
+    }
+
+    @Test
+    void aProgramThatLeavesItsInputUnreadHasFailed() throws IOException {
+        assertThatThrownBy(() ->
+                        shell("true").run(monitor, new ByteArrayInputStream(new byte[1 << 20])))
+                .hasMessageContaining("before it had read all");
+        shell("true").mayStopReading().run(monitor, new ByteArrayInputStream(new byte[1 << 20]));
+    }
+
+    @Test
+    void aSilentProgramIsEnded() {
+        assertThatThrownBy(
+                        () -> shell("sleep 600").silentFor(Duration.ofMillis(1)).text(monitor, ""))
+                .hasMessageContaining("wrote nothing for");
+    }
+
+    @Test
+    void aCancelledJobEndsAllThatItsProgramHasStarted() throws Exception {
+        try (RunningProgram running = shell("sleep 600 & printf %9d $!; wait").start(monitor)) {
+            long child =
+                    Long.parseLong(new String(running.stdout().readNBytes(9), "UTF-8").strip());
+            ProcessHandle sleeper = ProcessHandle.of(child).orElseThrow();
+            monitor.cancel();
+            assertThatThrownBy(running::finish).isInstanceOf(CancellationException.class);
+            while (sleeper.info().command().isPresent()) {
+                Thread.sleep(10);
+            }
+        }
+    }
+}

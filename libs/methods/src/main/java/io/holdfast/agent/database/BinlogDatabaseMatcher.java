@@ -1,0 +1,57 @@
+package io.holdfast.agent.database;
+
+import static java.nio.charset.StandardCharsets.ISO_8859_1;
+import static java.nio.charset.StandardCharsets.UTF_8;
+
+import io.holdfast.agent.piece.JobFailed;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
+
+/** Decides which parts of a binary log concern one database. A backup keeps by this what a restore chooses by it. */
+final class BinlogDatabaseMatcher {
+    /** These have the database of their session, and change nothing in it. */
+    private static final Pattern CONTROL = Pattern.compile("XA |SAVEPOINT |ROLLBACK|COMMIT");
+
+    private static final Pattern CHANGES =
+            Pattern.compile("(?im)^[ \\t]*+(ALTER|CREATE|DROP|RENAME|TRUNCATE)\\b");
+
+    /** What may stand between such a word and the name of what it changes. */
+    private static final Pattern KIND =
+            Pattern.compile("(?i)(?:\\s{1,9}(?:OR|REPLACE|TABLE|VIEW|IF|NOT|EXISTS)){0,6}\\s{1,9}");
+
+    private static final Pattern TABLE = Pattern.compile("`[^`]{1,64}`|\\w{1,64}");
+
+    private final String inLog;
+    private final Pattern named;
+
+    BinlogDatabaseMatcher(String name) {
+        this.inLog = new String(name.getBytes(UTF_8), ISO_8859_1);
+        this.named = MariaDbDumpRewriter.qualifier(name);
+    }
+
+    /** Whether the event makes its transaction one of this database. */
+    boolean owns(BinlogEvent event) throws JobFailed {
+        return event.database().equals(inLog) && !CONTROL.matcher(event.statement()).lookingAt();
+    }
+
+    /**
+     * What this database may know of a statement from a session in another one: its first word, and the table where that follows at once.
+     * The rest may be a neighbour's secret.
+     *
+     * @return empty unless it may change a table of this database
+     */
+    String gist(String statement) {
+        Matcher verb = CHANGES.matcher(statement);
+        Matcher name = named.matcher(statement);
+        if (!verb.find() || !name.find()) {
+            return "";
+        }
+        Matcher table = TABLE.matcher(statement).region(name.end(), statement.length());
+        boolean direct =
+                verb.start() == 0
+                        && verb.end() < name.start()
+                        && KIND.matcher(statement).region(verb.end(), name.start()).matches()
+                        && table.lookingAt();
+        return direct ? statement.substring(verb.start(1), table.end()) : verb.group(1) + " ...";
+    }
+}

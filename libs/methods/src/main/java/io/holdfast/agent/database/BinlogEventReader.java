@@ -1,0 +1,49 @@
+package io.holdfast.agent.database;
+
+import com.google.common.io.ByteStreams;
+import java.io.EOFException;
+import java.io.IOException;
+import java.io.InputStream;
+import java.util.Optional;
+
+/** Reads the complete events of a binary log, from its first byte on. For one thread. */
+final class BinlogEventReader {
+    private final InputStream in;
+    private long unread = BinlogEvent.FIRST;
+    private long end = BinlogEvent.FIRST;
+    private boolean mayBreakOff;
+
+    BinlogEventReader(InputStream in) {
+        this.in = in;
+    }
+
+    /**
+     * The next event; empty at the end.
+     *
+     * @throws EOFException when the log breaks off within an event, unless its server has died there
+     */
+    Optional<BinlogEvent> next() throws IOException {
+        try {
+            ByteStreams.skipFully(in, unread);
+            unread = 0;
+            Optional<BinlogEvent> next = BinlogEvent.read(in);
+            if (next.isPresent()) {
+                BinlogEvent event = next.get();
+                mayBreakOff |= end == BinlogEvent.FIRST && event.saysInUse();
+                ByteStreams.skipFully(in, event.unread());
+                end += event.size();
+            }
+            return next;
+        } catch (EOFException e) {
+            if (mayBreakOff) {
+                return Optional.empty();
+            }
+            throw e;
+        }
+    }
+
+    /** Where the event ends that {@link #next} has given last, in bytes. */
+    long end() {
+        return end;
+    }
+}

@@ -1,0 +1,245 @@
+package io.holdfast.agent.database;
+
+import static java.nio.charset.StandardCharsets.ISO_8859_1;
+import static java.nio.charset.StandardCharsets.UTF_8;
+
+import io.holdfast.agent.piece.JobFailed;
+import java.io.EOFException;
+import java.io.IOException;
+import java.io.InputStream;
+import java.time.Instant;
+import java.util.BitSet;
+import java.util.HashMap;
+import java.util.HashSet;
+import java.util.Map;
+import java.util.Set;
+import java.util.function.Consumer;
+
+/**
+ * Chooses from a server's binary logs the transactions that one database has committed before a moment. All logs are
+ * {@linkplain #survey surveyed} first, which keeps one bit for a transaction, however large; then each can be
+ * {@linkplain Log#chosen read again} without the others.
+ *
+ * <p>Any session can give its own transactions any time, so only a late one of the database itself ends the logs.
+ *
+ * <p>An XA transaction is logged in two halves. Where the second commits it in time, the first is played as a plain transaction.
+ * Its place is right, because it has kept its rows locked between the two. So no XA statement is ever played.
+ */
+final class BinlogTimeFilter {
+    /** Of XA transactions that are prepared at one time: the database's own, and as many of others. */
+    private static final int MOST_PREPARED = 50_000;
+
+    private static final int MOST_TRANSACTIONS = 1 << 28;
+
+    private final String database;
+    private final BinlogDatabaseMatcher logged;
+    private final Instant until;
+    private final Consumer<String> warnings;
+    private final Map<String, Transaction> prepared = new HashMap<>();
+    private final Set<String> preparedByOthers = new HashSet<>();
+    private boolean reached;
+    private boolean toldOfXa;
+
+    /** @param warnings is told what the database may lack afterwards */
+    BinlogTimeFilter(String database, Instant until, Consumer<String> warnings) {
+        this.database = database;
+        this.logged = new BinlogDatabaseMatcher(database);
+        this.until = until;
+        this.warnings = warnings;
+    }
+
+    /** Whether the moment was met, so that no later log counts. */
+    boolean reached() {
+        return reached;
+    }
+
+    /**
+     * Reads the next log. What is chosen of it is known only when the last one is read.
+     *
+     * @param start where the dump stands in it; an XA transaction may have been prepared before that
+     */
+    Log survey(String name, InputStream in, long start) throws IOException {
+        Log log = new Log(name);
+        Transaction open = null;
+        BinlogEventReader walk = new BinlogEventReader(in);
+        try {
+            while (!reached) {
+                BinlogEvent event = walk.next().orElse(null);
+                if (event == null) {
+                    break;
+                }
+                long position = walk.end() - event.size();
+                if (event.begins()) {
+                    open = new Transaction(log, event, position >= start);
+                } else if (event.isIncident() && position >= start && !isLate(event)) {
+                    throw new JobFailed(
+                            "The server says in "
+                                    + name
+                                    + " that it has not logged all changes; nothing was restored."
+                                    + " Choose an earlier time, or leave out --until");
+                } else if (open != null) {
+                    open.add(event);
+                }
+            }
+        } catch (EOFException e) {
+            throw BinlogEvent.damaged();
+        }
+        // The decoder rolls back a transaction that has no end.
+        log.end = walk.end();
+        return log;
+    }
+
+    private boolean isLate(BinlogEvent event) {
+        return event.seconds() >= until.getEpochSecond();
+    }
+
+    /** One transaction of the survey, or one half. */
+    private final class Transaction {
+        private final Log log;
+        private final int number;
+        private final boolean afterDump;
+        private final boolean late;
+        private final boolean prepares;
+        private final boolean ends;
+        private final String xid;
+        private boolean own;
+
+        Transaction(Log log, BinlogEvent first, boolean afterDump) throws JobFailed {
+            if (log.transactions == MOST_TRANSACTIONS) {
+                throw BinlogEvent.damaged();
+            }
+            this.log = log;
+            this.number = log.transactions++;
+            this.afterDump = afterDump;
+            this.late = afterDump && isLate(first);
+            this.prepares = first.beginsXa();
+            this.ends = first.beginsEndOfXa();
+            this.xid = prepares || ends ? first.xid() : "";
+        }
+
+        void add(BinlogEvent event) throws JobFailed {
+            String statement = event.statement();
+            if (ends) {
+                if (statement.startsWith("XA ")) {
+                    end(statement.startsWith("XA COMMIT"));
+                }
+            } else if (prepares && event.isXaPrepare()) {
+                prepare();
+            } else if (logged.owns(event)) {
+                own = true;
+                reached = late;
+                log.chosen.set(number, afterDump && !late && !prepares);
+            } else if (afterDump && !late) {
+                notPlayed(statement.isEmpty() ? event.note() : logged.gist(statement));
+            }
+        }
+
+        private void prepare() throws JobFailed {
+            if (!own) {
+                if (preparedByOthers.size() < MOST_PREPARED) {
+                    preparedByOthers.add(xid);
+                }
+            } else if (prepared.size() < MOST_PREPARED) {
+                prepared.put(xid, this);
+            } else {
+                throw new JobFailed(
+                        "More than %d XA transactions of %s were prepared at one time; nothing was restored. Leave out --until"
+                                .formatted(MOST_PREPARED, database));
+            }
+        }
+
+        private void end(boolean commits) {
+            Transaction first = prepared.remove(xid);
+            boolean ofOthers = preparedByOthers.remove(xid);
+            if (!commits || !afterDump) {
+                return;
+            }
+            if (first != null) {
+                reached = late;
+                first.log.chosen.set(first.number, !late);
+            } else if (!ofOthers && !late && !toldOfXa) {
+                toldOfXa = true;
+                warnings.accept(
+                        "%s commits an XA transaction that was prepared before the logs of this backup begin. If it has changed %s, that is missing"
+                                .formatted(log.name, database));
+            }
+        }
+
+        /** The decoder chooses statements by the database that their session used, and not by what they change. */
+        private void notPlayed(String gist) {
+            if (!log.told && !gist.isEmpty()) {
+                log.told = true;
+                warnings.accept(
+                        "%s has statements that name %s and were not played; the first one: %.200s"
+                                .formatted(log.name, database, printable(gist)));
+            }
+        }
+    }
+
+    private static String printable(String statement) {
+        return new String(statement.getBytes(ISO_8859_1), UTF_8)
+                .replaceAll("[\\s\\p{Cc}]+", " ")
+                .strip();
+    }
+
+    /** One file, and which of its transactions are to be played. */
+    static final class Log {
+        private final String name;
+        private final BitSet chosen = new BitSet();
+        private int transactions;
+        private long end;
+        private boolean told;
+
+        private Log(String name) {
+            this.name = name;
+        }
+
+        String name() {
+            return name;
+        }
+
+        /** Whether it has nothing to play. */
+        boolean isEmpty() {
+            return chosen.isEmpty();
+        }
+
+        /** A log of these transactions alone, made of the same bytes as the survey has read. */
+        InputStream chosen(InputStream in) {
+            return new Chosen(in, end, chosen);
+        }
+    }
+
+    private static final class Chosen extends EditedBinlog {
+        private final BitSet chosen;
+        private int number = -1;
+        private boolean xa;
+
+        Chosen(InputStream in, long end, BitSet chosen) {
+            super(in, end);
+            this.chosen = chosen;
+        }
+
+        @Override
+        boolean isOver() {
+            return number >= chosen.length();
+        }
+
+        /** The events before the first transaction describe the log. */
+        @Override
+        byte[] edit(BinlogEvent event) throws IOException {
+            if (event.begins()) {
+                number++;
+                xa = event.beginsXa();
+            }
+            if ((number >= 0 && !chosen.get(number))
+                    || event.isIncident()
+                    || (xa && event.statement().startsWith("XA END "))) {
+                return replace(event, END);
+            }
+            if (xa && event.begins()) {
+                return replace(event, event.asPlainBegin());
+            }
+            return xa && event.isXaPrepare() ? replace(event, event.asCommit()) : keep(event);
+        }
+    }
+}

@@ -1,0 +1,182 @@
+package io.holdfast.agent.database;
+
+import io.holdfast.agent.piece.JobFailed;
+import io.holdfast.agent.piece.JobMonitor;
+import io.holdfast.agent.piece.PieceReader;
+import io.holdfast.agent.proto.v1.DumpCheck;
+import io.holdfast.agent.stream.ExternalProgram;
+import io.holdfast.agent.stream.StoredDump;
+import io.holdfast.common.LogSanitizer;
+import io.holdfast.standard.ClientResource;
+import io.holdfast.standard.Endpoint;
+import io.holdfast.standard.Source;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.LinkOption;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.concurrent.CancellationException;
+import java.util.concurrent.atomic.AtomicReference;
+import java.util.stream.Stream;
+
+/**
+ * Proves, for a rehearsal or a restore test, that the database dumps of a backup load: each goes into a scratch server. Where this
+ * machine cannot start one, the result says that only the bytes were proved, and why.
+ *
+ * @param home the agent's folder
+ */
+public record DumpLoadCheck(Path home) {
+    private static final List<String> METHODS =
+            List.of("postgres", "pgbase", "mariadb", "mysql", "sqlite");
+    private static final Duration WATCH = Duration.ofMillis(200);
+    private static final int MOST_CHARS = 600;
+
+    /**
+     * Checks each dump of a backup.
+     *
+     * @param restored the folder into which the whole backup was restored, and where it was compared
+     * @param ofOtherClient such a backup's manifests are not read in this process (ADR 40)
+     */
+    public List<DumpCheck> run(
+            PieceReader piece, Path restored, boolean ofOtherClient, JobMonitor job)
+            throws IOException {
+        List<DumpCheck> checks = new ArrayList<>();
+        String root = piece.header().record().dataPiece();
+        for (String source :
+                Source.isNamed(root)
+                        ? List.of(root)
+                        : root.equals("/") ? sourcesIn(restored) : List.<String>of()) {
+            if (METHODS.stream().anyMatch(method -> source.startsWith(method + "://"))) {
+                DumpCheck.Builder check =
+                        ofOtherClient
+                                ? bytesOnly("It is another client's backup")
+                                : check(
+                                        piece,
+                                        Source.parse(source),
+                                        source.equals(root) ? "" : Source.path(source),
+                                        job);
+                checks.add(check.setSource(source).build());
+            }
+        }
+        return checks;
+    }
+
+    private static List<String> sourcesIn(Path restored) throws IOException {
+        List<String> sources = new ArrayList<>();
+        for (String method : METHODS) {
+            Path folder = restored.resolve(method + ":");
+            if (Files.isDirectory(folder, LinkOption.NOFOLLOW_LINKS)) {
+                try (Stream<Path> dumps = Files.list(folder)) {
+                    dumps.limit(ClientResource.MOST_SOURCES)
+                            .sorted()
+                            .forEach(dump ->
+                                    Source.at("/" + restored.relativize(dump))
+                                            .ifPresent(sources::add));
+                }
+            }
+        }
+        return sources;
+    }
+
+    private DumpCheck.Builder check(PieceReader piece, Source source, String path, JobMonitor job) {
+        // A monitor of its own: a scratch server's warnings, as of missing roles, are not the
+        // job's.
+        JobMonitor monitor = new JobMonitor((_, _, _) -> {});
+        AtomicReference<String> stopped = new AtomicReference<>("");
+        try {
+            DatabaseConnection server = settings(source);
+            if (!server.allowsScratchServer()) {
+                return bytesOnly("Scratch servers are switched off in " + server.file());
+            }
+            if (DatabaseConnection.ifRoot("root").isEmpty()) {
+                return bytesOnly("Only an agent that runs as root can confine a scratch server");
+            }
+            StoredDump stored = StoredDump.forScratchServer(piece, path, monitor);
+            try (ScratchFolder folder =
+                            new ScratchFolder(server, ExternalProgram.of("sh"), monitor);
+                    ScratchSandbox sandbox = new ScratchSandbox(server, folder, monitor)) {
+                Thread watch =
+                        Thread.ofVirtual()
+                                .name("scratch-watch")
+                                .start(() -> watch(folder, job, monitor, stopped));
+                try {
+                    return load(ScratchServers.start(sandbox, source, stored));
+                } finally {
+                    watch.interrupt();
+                }
+            }
+        } catch (CancellationException e) {
+            job.checkCancelled();
+            return bytesOnly(String.valueOf(stopped.get()));
+        } catch (IOException e) {
+            return bytesOnly(String.valueOf(e.getMessage()));
+        }
+    }
+
+    /** Those of the source's own server; a stand-in may know only its main one. */
+    private DatabaseConnection settings(Source source) throws IOException {
+        boolean isBase = source.method().equals("pgbase");
+        String kind = isBase ? PgInstance.KIND : source.method();
+        try {
+            return isBase
+                    ? DatabaseConnection.named(home, kind, source.what())
+                    : DatabaseConnection.of(
+                            home, kind, source.identifier(Endpoint.of("localhost", 1), "READ"));
+        } catch (JobFailed unknown) {
+            return DatabaseConnection.named(home, kind, DatabaseConnection.MAIN);
+        }
+    }
+
+    /** Stops a load when its job is cancelled, and before it fills the disk. */
+    private static void watch(
+            ScratchFolder folder,
+            JobMonitor job,
+            JobMonitor load,
+            AtomicReference<String> stopped) {
+        try {
+            while (!job.isCancelled()) {
+                folder.requireSpace();
+                Thread.sleep(WATCH);
+            }
+        } catch (IOException e) {
+            stopped.set(String.valueOf(e.getMessage()));
+        } catch (InterruptedException e) {
+            // The load has ended.
+        }
+        load.cancel();
+    }
+
+    /** An object may fail only because it needs what the real server has, such as another database. */
+    private static DumpCheck.Builder load(ScratchServers.Loader loader) throws IOException {
+        String why;
+        try {
+            loader.load(false);
+            return result(DumpCheck.Result.LOADED, "loaded into a scratch server");
+        } catch (JobFailed e) {
+            why = String.valueOf(e.getMessage());
+        }
+        if (why.contains(UndoableRestore.SKIP_FAILED)) {
+            try {
+                loader.load(true);
+                return result(
+                        DumpCheck.Result.LOADED_IN_PART,
+                        "loaded into a scratch server only with skip-failed. Without it: " + why);
+            } catch (JobFailed e) {
+                why = String.valueOf(e.getMessage());
+            }
+        }
+        return result(DumpCheck.Result.FAILED, "does not load into a scratch server. " + why);
+    }
+
+    private static DumpCheck.Builder bytesOnly(String why) {
+        return result(
+                DumpCheck.Result.BYTES_ONLY,
+                "its bytes came back, but it was not loaded into a server. " + why);
+    }
+
+    private static DumpCheck.Builder result(DumpCheck.Result result, String text) {
+        return DumpCheck.newBuilder().setResult(result).setText(LogSanitizer.of(text, MOST_CHARS));
+    }
+}

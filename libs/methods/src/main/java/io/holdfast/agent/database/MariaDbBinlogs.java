@@ -1,0 +1,216 @@
+package io.holdfast.agent.database;
+
+import static java.nio.charset.StandardCharsets.ISO_8859_1;
+
+import com.google.common.io.ByteStreams;
+import io.holdfast.agent.piece.JobFailed;
+import io.holdfast.agent.piece.JobMonitor;
+import io.holdfast.agent.stream.DumpWriter;
+import io.holdfast.agent.stream.ExternalProgram;
+import io.holdfast.agent.stream.StoredDump;
+import java.io.BufferedInputStream;
+import java.io.EOFException;
+import java.io.IOException;
+import java.io.InputStream;
+import java.nio.file.Files;
+import java.nio.file.LinkOption;
+import java.nio.file.NoSuchFileException;
+import java.nio.file.Path;
+import java.time.Instant;
+import java.util.ArrayList;
+import java.util.Comparator;
+import java.util.HexFormat;
+import java.util.List;
+import java.util.Optional;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
+
+/**
+ * The binary logs of a MariaDB server on this machine. One database's part is stored ({@link SingleDatabaseBinlog}), and decoded in a restore, which may
+ * give it another name. A position is {@code FILE,OFFSET,BIRTH}: the file's first bytes tell it from another server's of that name.
+ *
+ * @param folder where the server writes them
+ */
+record MariaDbBinlogs(MariaDbInstance server, Path folder) {
+    private static final String FILE = "(\\w[\\w.-]{0,150})";
+    private static final Pattern IN_DUMP =
+            Pattern.compile(
+                    "\n-- CHANGE MASTER TO MASTER_LOG_FILE='"
+                            + FILE
+                            + "', MASTER_LOG_POS=(\\d{1,18});");
+    private static final Pattern POSITION = Pattern.compile(FILE + ",(\\d{1,18}),(\\p{XDigit}+)");
+
+    /** The magic number, then time, type and server of the first event. */
+    private static final int BIRTH_BYTES = 13;
+
+    private static final String MAGIC = "fe62696e";
+
+    /** What is played is new to this server's own log, and must not claim an old place in it. */
+    private static final Pattern OF_THE_OLD_LOG =
+            Pattern.compile(
+                    "/\\*M?!100001 SET @@session\\.(gtid_seq_no|gtid_domain_id|server_id)=");
+
+    /** The logs, where they can be played again; else the job's log says why not. */
+    static Optional<MariaDbBinlogs> of(MariaDbInstance server, String database, JobMonitor monitor)
+            throws IOException {
+        if (server.server().get("logs").filter("no"::equals).isPresent()) {
+            return Optional.empty();
+        }
+        String why = "they are kept only of a MariaDB server on this machine";
+        if (!server.isMySql() && server.server().get("host").isEmpty()) {
+            String[] said =
+                    server.sql(
+                                    monitor,
+                                    "",
+                                    "SELECT @@log_bin, @@binlog_format, @@encrypt_binlog, @@log_bin_basename")
+                            .split("\t", -1);
+            Path folder = Path.of(said[3]).getParent();
+            if (!List.of(said).subList(0, 3).equals(List.of("1", "ROW", "0"))) {
+                why = "that needs log_bin, binlog_format = ROW, and no encrypt_binlog";
+            } else if (folder == null || !Files.isReadable(folder)) {
+                why = "this agent cannot read " + folder;
+            } else {
+                Optional<String> problem = BinlogCoverage.problem(server, database, monitor);
+                if (problem.isEmpty()) {
+                    return Optional.of(new MariaDbBinlogs(server, folder));
+                }
+                why = problem.get();
+            }
+        }
+        monitor.say("logs", "none are kept: " + why);
+        return Optional.empty();
+    }
+
+    /** Where a dump that begins with these bytes stands in the logs. */
+    String position(byte[] head) throws IOException {
+        Matcher found = IN_DUMP.matcher(new String(head, ISO_8859_1));
+        if (!found.find()) {
+            throw new JobFailed("The dump does not say where it stands in the binary log");
+        }
+        return found.group(1) + "," + found.group(2) + "," + birth(found.group(1));
+    }
+
+    private InputStream open(String name) throws IOException {
+        try {
+            return Files.newInputStream(folder.resolve(name), LinkOption.NOFOLLOW_LINKS);
+        } catch (NoSuchFileException e) {
+            throw new JobFailed(
+                    "the binary log " + name + " is gone. Keep logs until the next backup");
+        }
+    }
+
+    /** Also refuses any other file that the server may name. */
+    private String birth(String name) throws IOException {
+        try (InputStream in = open(name)) {
+            String hex = HexFormat.of().formatHex(in.readNBytes(BIRTH_BYTES));
+            if (!hex.startsWith(MAGIC)) {
+                throw new JobFailed(folder.resolve(name) + " is no binary log");
+            }
+            return hex.substring(MAGIC.length());
+        }
+    }
+
+    /** Adds the file of a position and all after it, as far as they are written now. */
+    void add(String database, String position, DumpWriter logs) throws IOException {
+        Matcher from = POSITION.matcher(position);
+        if (!from.matches() || !birth(from.group(1)).equals(from.group(3))) {
+            throw new JobFailed("that one was of another server, or its logs were reset");
+        }
+        BinlogCoverage.requireNoGap(server, logs);
+        List<String[]> files =
+                server.sql(logs.monitor(), "", "SHOW BINARY LOGS")
+                        .lines()
+                        .map(line -> line.split("\t", -1))
+                        .dropWhile(file -> !file[0].equals(from.group(1)))
+                        .toList();
+        if (files.isEmpty()) {
+            throw new JobFailed("the server no longer lists its log " + from.group(1));
+        }
+        BinlogDatabaseMatcher logged = new BinlogDatabaseMatcher(database);
+        for (String[] file : files) {
+            var _ = birth(file[0]);
+            addFile(logged, file[0], Long.parseLong(file[1]), logs);
+        }
+    }
+
+    private void addFile(BinlogDatabaseMatcher database, String name, long size, DumpWriter logs)
+            throws IOException {
+        try (InputStream first = new BufferedInputStream(ByteStreams.limit(open(name), size));
+                InputStream again = new BufferedInputStream(open(name))) {
+            SingleDatabaseBinlog own;
+            try {
+                own = new SingleDatabaseBinlog(database, first);
+            } catch (EOFException | JobFailed e) {
+                throw new JobFailed("the binary log " + name + " is damaged");
+            }
+            if (Files.size(folder.resolve(name)) < size
+                    || logs.add(name, own.kept(again)) != own.size()) {
+                throw new JobFailed("the binary log " + name + " is shorter than its server says");
+            }
+        }
+    }
+
+    /**
+     * Plays what followed a dump into its copy. A guest does that, who may change no other table: a statement that names the
+     * original database fails, and does not hit it.
+     */
+    static void play(
+            MariaDbInstance server,
+            MariaDbInstance guest,
+            StoredDump base,
+            String original,
+            String copy,
+            Instant until)
+            throws IOException {
+        JobMonitor monitor = base.monitor();
+        Matcher from = POSITION.matcher(base.note(PitrLogs.POSITION).orElse(""));
+        StoredDump logs = PitrLogs.after(base);
+        if (!from.matches() || !logs.names().contains(from.group(1))) {
+            throw new JobFailed("This backup lacks its first log");
+        }
+        BinlogTimeFilter choice = new BinlogTimeFilter(original, until, monitor::warn);
+        List<BinlogTimeFilter.Log> surveyed = new ArrayList<>();
+        for (String name :
+                logs.names().stream().sorted(Comparator.comparingInt(String::length)).toList()) {
+            if (choice.reached()) {
+                break;
+            }
+            try (InputStream in = logs.open(name)) {
+                long start = name.equals(from.group(1)) ? Long.parseLong(from.group(2)) : 0;
+                surveyed.add(choice.survey(name, in, start));
+            }
+        }
+        surveyed.removeIf(BinlogTimeFilter.Log::isEmpty);
+        if (surveyed.isEmpty()) {
+            monitor.say(
+                    "logs",
+                    "they hold no change of this database between the earlier dump and " + until);
+        }
+        server.sql(
+                monitor, "", "GRANT SUPER, SET USER, BINLOG REPLAY ON *.* TO " + guest.account());
+        ExternalProgram decoder =
+                server.server()
+                        .program("mariadb-binlog", "nobody")
+                        .mayStopReading()
+                        .and("--no-defaults", "--rewrite-db=" + original + "->" + copy);
+        for (BinlogTimeFilter.Log log : surveyed) {
+            // 10.11 chooses events before it renames them. A decoder that does it after finds them
+            // in the second turn.
+            for (String chosen : List.of(original, copy)) {
+                try (InputStream statements =
+                        decoder.and("--database=" + chosen, "-")
+                                .output(monitor, log.chosen(logs.open(log.name())))) {
+                    guest.client(copy).run(monitor, playable(statements));
+                }
+            }
+        }
+    }
+
+    private static InputStream playable(InputStream decoded) {
+        return MariaDbEventDisabler.inLog(
+                new LineFilterStream(
+                        new LineFilterStream(decoded, new BinlogNameSanitizer()),
+                        (part, begins) ->
+                                begins && OF_THE_OLD_LOG.matcher(part).lookingAt() ? "" : part));
+    }
+}

@@ -1,0 +1,101 @@
+package io.holdfast.agent.database;
+
+import io.holdfast.agent.piece.JobMonitor;
+import io.holdfast.agent.stream.DumpWriter;
+import io.holdfast.agent.stream.StoredDump;
+import java.io.IOException;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.stream.Stream;
+
+/**
+ * Checks what the backup user can see of a database. The server hides tables, triggers and routines from a user who lacks privileges, and
+ * the dump program then succeeds without them. Any other missing privilege fails it.
+ *
+ * @param account as a statement names it
+ * @param onMariaDb whether the server is MariaDB, whichever programs reach it
+ */
+record MariaDbVisibilityCheck(
+        String account, boolean onMariaDb, String database, MariaDbGrants grants) {
+    static final String TABLES = "tables";
+    static final String TRIGGERS = "triggers";
+    static final String ROUTINES = "routines";
+
+    private static final String NOTE = "may-lack";
+
+    static MariaDbVisibilityCheck of(MariaDbInstance server, String database, JobMonitor monitor)
+            throws IOException {
+        List<String> session =
+                server.rows(monitor, "", "SELECT HEX(CURRENT_USER()), HEX(VERSION())").getFirst();
+        String user = session.getFirst();
+        String shown =
+                user.startsWith("skip-grants user@") || user.equals("@")
+                        ? "GRANT ALL PRIVILEGES ON *.* TO anybody"
+                        : server.client("")
+                                .and("--raw")
+                                .text(
+                                        monitor,
+                                        "SET sql_mode = '', sql_quote_show_create = 1; SHOW GRANTS;\n");
+        return new MariaDbVisibilityCheck(
+                MariaDbInstance.quotedAccount(user),
+                session.getLast().contains("MariaDB"),
+                database,
+                new MariaDbGrants(shown));
+    }
+
+    /** Warns of the kinds of objects that the dump may lack, and notes them for its restore. */
+    void check(MariaDbInstance server, DumpWriter dump) throws IOException {
+        List<String> hidden = new ArrayList<>();
+        if (!grants.onDatabase("SELECT", database)) {
+            hidden.add(TABLES);
+        }
+        if (!grants.onDatabase("TRIGGER", database)
+                && !server.tables(dump.monitor(), database).stream()
+                        .allMatch(table -> grants.onTable("TRIGGER", database, table))) {
+            hidden.add(TRIGGERS);
+        }
+        if (!listsRoutines()) {
+            hidden.add(ROUTINES);
+        }
+        if (!hidden.isEmpty()) {
+            dump.note(NOTE, String.join(",", hidden));
+            dump.monitor()
+                    .warn(
+                            "The backup of database %s may lack %s: the server hides them from %s. %s"
+                                    .formatted(
+                                            database,
+                                            String.join(" and ", hidden),
+                                            account,
+                                            advice()));
+        }
+    }
+
+    /** The kinds that {@link #check} has noted. */
+    static List<String> hiddenFrom(StoredDump dump) {
+        return Stream.of(TABLES, TRIGGERS, ROUTINES)
+                .filter(dump.note(NOTE).orElse("")::contains)
+                .toList();
+    }
+
+    private boolean listsRoutines() {
+        return Stream.of(
+                                "EXECUTE",
+                                "ALTER ROUTINE",
+                                "CREATE ROUTINE",
+                                "SHOW CREATE ROUTINE",
+                                "SHOW_ROUTINE")
+                        .anyMatch(privilege -> grants.onDatabase(privilege, database))
+                || (onMariaDb
+                        ? grants.onTable("SELECT", "mysql", "proc")
+                        : grants.global("SELECT", database));
+    }
+
+    /** The statements that give this user all that a dump needs. */
+    String advice() {
+        return "As an administrator, run: GRANT SELECT, SHOW VIEW, TRIGGER, EVENT, LOCK TABLES, EXECUTE ON %s.* TO %s; GRANT %s TO %2$s;"
+                .formatted(
+                        grants.spelling(database),
+                        account,
+                        onMariaDb ? "SELECT ON mysql.proc" : "SHOW_ROUTINE ON *.*");
+    }
+}

@@ -1,0 +1,70 @@
+package io.holdfast.agent.database;
+
+import io.holdfast.agent.stream.ExternalProgram;
+import java.io.IOException;
+import java.nio.file.DirectoryStream;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.TreeMap;
+
+/** Chooses among the installed versions of a PostgreSQL program. The one on the path is often the newest, whatever the server is. */
+final class PgProgramLocator {
+    /** Folders of versions, as Debian, Red Hat and SUSE name them: the parent, and a glob. */
+    private static final Map<String, String> PLACES =
+            Map.of(
+                    "usr/lib/postgresql",
+                    "[1-9]*",
+                    "usr",
+                    "pgsql-[1-9]*",
+                    "usr/lib",
+                    "postgresql[1-9]*");
+
+    private PgProgramLocator() {}
+
+    /** Best first: the configured one, those of the version and of each later one, and the one on the path. */
+    static List<ExternalProgram> candidates(
+            DatabaseConnection server, String name, PgVersion version, String usualUser)
+            throws IOException {
+        List<ExternalProgram> found = new ArrayList<>();
+        List<Path> folders =
+                new ArrayList<>(server.get("programs").map(Path::of).stream().toList());
+        folders.addAll(installed(Path.of("/"), version));
+        for (Path folder : folders) {
+            if (Files.isExecutable(folder.resolve(name))) {
+                found.add(
+                        server.program(name, usualUser)
+                                .with("PATH", folder + ":" + ExternalProgram.PATH));
+            }
+        }
+        found.add(server.program(name, usualUser));
+        return found;
+    }
+
+    /** The best candidate, run as the server's own user. */
+    static ExternalProgram best(DatabaseConnection server, String name, PgVersion version)
+            throws IOException {
+        return candidates(server, name, version, PgInstance.KIND).getFirst();
+    }
+
+    /** The program folders below a root that have this version or a later one, oldest first. */
+    static List<Path> installed(Path root, PgVersion version) throws IOException {
+        TreeMap<PgVersion, Path> folders = new TreeMap<>();
+        for (Map.Entry<String, String> place : PLACES.entrySet()) {
+            Path parent = root.resolve(place.getKey());
+            if (Files.isDirectory(parent)) {
+                try (DirectoryStream<Path> children =
+                        Files.newDirectoryStream(parent, place.getValue())) {
+                    for (Path child : children) {
+                        folders.put(
+                                PgVersion.parse(parent.relativize(child).toString()),
+                                child.resolve("bin"));
+                    }
+                }
+            }
+        }
+        return List.copyOf(folders.tailMap(version).values());
+    }
+}

@@ -1,0 +1,128 @@
+package io.holdfast.agent.database;
+
+import io.holdfast.agent.piece.JobFailed;
+import io.holdfast.agent.piece.JobMonitor;
+import io.holdfast.agent.stream.DumpWriter;
+import io.holdfast.agent.stream.StoredDump;
+import io.holdfast.standard.Identifier;
+import io.holdfast.transport.wire.RpcErrors;
+import java.io.IOException;
+import java.io.InterruptedIOException;
+import java.time.Duration;
+import java.time.Instant;
+import java.time.format.DateTimeParseException;
+import java.util.Optional;
+
+/**
+ * The logs for point-in-time recovery, with which a backup covers every moment since the previous one. Its folder {@code before} has the
+ * earlier dump, which costs no room, and {@code before/logs} what the server has logged since. So no piece needs another, and any of them
+ * may expire.
+ */
+final class PitrLogs {
+    /** The parameter of an output: restore what was committed before this time. */
+    static final String UNTIL = "until";
+
+    /** The note that says where a dump stands in the logs, in the method's own words. */
+    static final String POSITION = "log-position";
+
+    /** The note that says a second before which the dump had ended, and until which its logs reach. */
+    private static final String TAKEN = "taken";
+
+    private static final String BEFORE = "before";
+    private static final String LOGS = "logs";
+
+    private PitrLogs() {}
+
+    /** Asks a server's clock, in seconds since 1970. */
+    interface Clock {
+        String seconds() throws IOException;
+    }
+
+    /** Adds the logs from a {@link #POSITION} on. @throws IOException when they are not whole */
+    interface Since {
+        void add(String position, DumpWriter logs) throws IOException;
+    }
+
+    /** Ends a dump of a server that keeps logs. Without the logs it is still a good dump, so their failure is a warning. */
+    static void add(DumpWriter dump, String position, Clock clock, Since since) throws IOException {
+        pause(Duration.ofSeconds(1), dump.monitor()); // people name whole seconds
+        dump.note(TAKEN, Instant.ofEpochSecond(Long.parseLong(clock.seconds())).toString());
+        dump.note(POSITION, position);
+        Optional<StoredDump> before = dump.before();
+        Optional<String> from = before.flatMap(earlier -> earlier.note(POSITION));
+        if (from.isEmpty()) {
+            dump.monitor().say("logs", "the next backup will hold every moment since this one");
+            return;
+        }
+        try {
+            since.add(from.get(), dump.folder(BEFORE).folder(LOGS));
+            dump.folder(BEFORE).keep(before.orElseThrow());
+        } catch (IOException e) {
+            dump.remove(BEFORE);
+            dump.monitor()
+                    .warn(
+                            "The dump is whole, but no moment between it and the backup before can be restored: "
+                                    + e.getMessage());
+        }
+    }
+
+    /** Waits a little. */
+    static void pause(Duration time, JobMonitor monitor) throws InterruptedIOException {
+        try {
+            Thread.sleep(time);
+        } catch (InterruptedException e) {
+            Thread.currentThread().interrupt();
+            throw new InterruptedIOException("The agent stops");
+        }
+        monitor.checkCancelled();
+    }
+
+    /** The moment that an output names. Refuses what is none. */
+    static Optional<Instant> until(Identifier output) {
+        try {
+            return output.param(UNTIL).map(Instant::parse);
+        } catch (DateTimeParseException e) {
+            throw RpcErrors.refused(
+                    "Refused output " + output + ": 'until' is no time",
+                    "Write until:2026-12-19T14:30:00Z");
+        }
+    }
+
+    /** The dump to begin with for a moment, or for none. @throws JobFailed when the backup does not hold that moment */
+    static StoredDump base(StoredDump stored, Optional<Instant> until) throws IOException {
+        if (until.isEmpty()) {
+            return stored;
+        }
+        StoredDump before =
+                stored.folder(BEFORE)
+                        .orElseThrow(() ->
+                                new JobFailed(
+                                        "This backup has no logs; nothing was restored. It is the first one, or its job's"
+                                                + " log says why. Leave out --until, and choose a backup with --at"));
+        Instant first = taken(before);
+        Instant last = taken(stored);
+        if (until.get().isBefore(first) || until.get().isAfter(last)) {
+            throw new JobFailed(
+                    "This backup holds the moments from %s to %s, and not %s; nothing was restored. Name the piece of %s backup"
+                            .formatted(
+                                    first,
+                                    last,
+                                    until.get(),
+                                    until.get().isBefore(first) ? "an earlier" : "a later"));
+        }
+        return before;
+    }
+
+    /** The logs that follow a {@link #base} which was chosen for a moment. */
+    static StoredDump after(StoredDump base) throws IOException {
+        return base.folder(LOGS).orElseThrow(() -> new JobFailed("This backup lacks its logs"));
+    }
+
+    private static Instant taken(StoredDump dump) throws JobFailed {
+        try {
+            return Instant.parse(dump.note(TAKEN).orElse(""));
+        } catch (DateTimeParseException e) {
+            throw new JobFailed("This backup does not say when it was taken");
+        }
+    }
+}

@@ -1,0 +1,51 @@
+package io.holdfast.agent.database;
+
+import io.holdfast.agent.piece.JobFailed;
+import io.holdfast.agent.piece.JobMonitor;
+import io.holdfast.agent.stream.StoredDump;
+import io.holdfast.standard.Identifier;
+import java.io.IOException;
+import java.util.List;
+
+/**
+ * Guards a server's other databases during a restore, since vouching for a dump is routine after a failover. Putting others' databases at
+ * stake by it is a second decision (ADR 39).
+ */
+final class SharedServerGuard {
+    /** The word in a target that takes it. */
+    static final String SHARED = "shared";
+
+    private SharedServerGuard() {}
+
+    /** Asks a server for all its databases but its own. */
+    interface Listing {
+        List<String> now(JobMonitor monitor) throws IOException;
+    }
+
+    /**
+     * Refuses a stranger's dump where the server has any database but the target and the sources of the dump's own client.
+     * To be called again once the new database is made: of two restores that begin at once, one then sees the other.
+     *
+     * @param made what this restore has made so far
+     */
+    static void requireNone(StoredDump dump, Identifier output, Listing databases, String... made)
+            throws IOException {
+        if (!dump.isStrangers() || output.has(SHARED)) {
+            return;
+        }
+        List<String> others =
+                databases.now(dump.monitor()).stream()
+                        .filter(name ->
+                                !name.equals(output.location())
+                                        && !List.of(made).contains(name)
+                                        && !dump.isOwnSource(name))
+                        .sorted()
+                        .toList();
+        if (!others.isEmpty()) {
+            throw new JobFailed(
+                    ("Nothing was restored: this server has other databases (%s). If an attacker has written this dump after all, he can read and change"
+                                    + " them. Load it into a server of its own, or take that risk: add ',shared' to the target")
+                            .formatted(NameListFormat.some(others)));
+        }
+    }
+}

@@ -1,0 +1,91 @@
+package io.holdfast.agent.database;
+
+import static java.nio.charset.StandardCharsets.ISO_8859_1;
+import static java.nio.file.LinkOption.NOFOLLOW_LINKS;
+
+import io.holdfast.agent.piece.JobFailed;
+import java.io.IOException;
+import java.nio.ByteBuffer;
+import java.nio.channels.FileChannel;
+import java.nio.file.Files;
+import java.nio.file.NoSuchFileException;
+import java.nio.file.Path;
+import java.nio.file.attribute.BasicFileAttributes;
+import java.util.List;
+import java.util.Objects;
+import java.util.stream.Stream;
+
+/**
+ * Looks at the files of a database before {@code sqlite3} does. They may come from a restore of a thief's folder, and are root's
+ * then: none of them may lead to another file of this machine.
+ */
+final class SqliteFileCheck {
+    private static final String JOURNAL = "-journal";
+
+    /** A journal that names a super-journal ends with that name, its length, a sum and this: pager.c of SQLite. */
+    private static final long MAGIC = 0xd9d505f920a163d7L;
+
+    private static final int TRAILER_BYTES = 16;
+    private static final int TAIL_BYTES = 8 << 10;
+
+    private SqliteFileCheck() {}
+
+    /**
+     * @param database absolute, in a folder that exists
+     * @throws JobFailed when it, or one of its logs, leads elsewhere
+     */
+    static void requireOwn(Path database) throws IOException {
+        Path folder = database.resolveSibling("");
+        Path real = folder.toRealPath().resolve(database.getFileName());
+        if (Stream.iterate(folder, Objects::nonNull, Path::getParent)
+                .anyMatch(Files::isSymbolicLink)) {
+            throw new JobFailed(
+                    database
+                            + " leads through a symlink to "
+                            + real
+                            + ". Name that, if it is meant");
+        }
+        for (String suffix : List.of("", "-wal", "-shm", JOURNAL)) {
+            Path file = Path.of(database + suffix);
+            try {
+                if (!Files.readAttributes(file, BasicFileAttributes.class, NOFOLLOW_LINKS)
+                        .isRegularFile()) {
+                    throw new JobFailed(
+                            file
+                                    + " is a symlink, or no plain file. Name the real database, or move that away");
+                }
+                // A journal that is its own database changes while it is played.
+                if (!suffix.isEmpty()
+                        && (int) Files.getAttribute(file, "unix:nlink", NOFOLLOW_LINKS) > 1) {
+                    throw new JobFailed(
+                            file
+                                    + " has a second name, which no log of SQLite has. Put a copy in its place");
+                }
+                if (suffix.equals(JOURNAL) && namesAnotherFile(file)) {
+                    throw new JobFailed(
+                            file
+                                    + " is forged: SQLite would delete the file that it names. Move it away");
+                }
+            } catch (NoSuchFileException e) {
+                // Logs come and go.
+            }
+        }
+    }
+
+    /** Whether its super-journal has a name that SQLite gives to none. */
+    private static boolean namesAnotherFile(Path journal) throws IOException {
+        ByteBuffer tail = ByteBuffer.allocate(TAIL_BYTES);
+        try (FileChannel in = FileChannel.open(journal, NOFOLLOW_LINKS)) {
+            in.read(tail, Math.max(0, in.size() - TAIL_BYTES));
+        }
+        int end = tail.position() - TRAILER_BYTES;
+        if (end < 0 || tail.getLong(end + Long.BYTES) != MAGIC) {
+            return false;
+        }
+        int length = tail.getInt(end);
+        return length < 0
+                || length > end
+                || !new String(tail.array(), end - length, length, ISO_8859_1)
+                        .matches("[^\\x00]+-mj[0-9A-F]{9}");
+    }
+}

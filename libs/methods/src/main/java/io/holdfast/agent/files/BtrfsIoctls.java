@@ -1,0 +1,133 @@
+package io.holdfast.agent.files;
+
+import static java.lang.foreign.ValueLayout.JAVA_BYTE;
+import static java.lang.foreign.ValueLayout.JAVA_LONG;
+
+import java.io.ByteArrayOutputStream;
+import java.lang.foreign.Arena;
+import java.lang.foreign.MemorySegment;
+import java.util.ArrayList;
+import java.util.List;
+
+/**
+ * The calls of {@code linux/btrfs.h} that snapshots need. Each takes an open folder, so nobody can lead it elsewhere
+ * with a symlink, and the client needs no {@code btrfs} program. Thread-safe.
+ */
+final class BtrfsIoctls {
+    /** The inode number of the top folder of every subvolume. */
+    static final long TOP_INODE = 256;
+
+    /** The inode number of the empty folder that a snapshot has in the place of a nested subvolume. */
+    static final long STUB_INODE = 2;
+
+    static final int ETXTBSY = 26;
+    static final int EROFS = 30;
+
+    private static final long SNAP_DESTROY = 0x5000940fL;
+    private static final long INO_LOOKUP = 0xd0009412L;
+    private static final long SNAP_CREATE_V2 = 0x50009417L;
+    private static final long SUBVOL_GETFLAGS = 0x80089419L;
+    private static final long GET_SUBVOL_ROOTREF = 0xd000943dL;
+    private static final long INO_LOOKUP_USER = 0xd000943eL;
+    private static final long READ_ONLY = 2;
+    private static final int ARGUMENT_BYTES = 4096;
+    private static final int EOVERFLOW = 75;
+    private static final byte[] HERE = {};
+
+    private BtrfsIoctls() {}
+
+    private static MemorySegment argument(Arena memory) {
+        return memory.allocate(ARGUMENT_BYTES, 8);
+    }
+
+    /** Whether this thread may remove a read-only snapshot. Asks with a call that needs the same right, and only reads. */
+    static boolean mayRemove(int folder) {
+        try (Arena memory = Arena.ofConfined()) {
+            Posix.ioctl(folder, INO_LOOKUP, argument(memory), HERE);
+            return true;
+        } catch (Posix.Failure e) {
+            return e.errno() != Posix.EPERM;
+        }
+    }
+
+    /** Whether nobody can change the subvolume of which this is the top folder. */
+    static boolean isReadOnly(int subvolume) throws Posix.Failure {
+        try (Arena memory = Arena.ofConfined()) {
+            MemorySegment flags = memory.allocate(JAVA_LONG);
+            Posix.ioctl(subvolume, SUBVOL_GETFLAGS, flags, HERE);
+            return (flags.get(JAVA_LONG, 0) & READ_ONLY) != 0;
+        }
+    }
+
+    /** Makes a read-only snapshot of a subvolume, in a folder of the same file system. */
+    static void snapshot(int subvolume, int folder, byte[] name) throws Posix.Failure {
+        try (Arena memory = Arena.ofConfined()) {
+            // struct btrfs_ioctl_vol_args_v2: i64 fd, u64 transid, u64 flags, 32 bytes, name
+            MemorySegment order = argument(memory);
+            order.set(JAVA_LONG, 0, subvolume);
+            order.set(JAVA_LONG, 16, READ_ONLY);
+            MemorySegment.copy(name, 0, order, JAVA_BYTE, 56, name.length);
+            Posix.ioctl(folder, SNAP_CREATE_V2, order, name);
+        }
+    }
+
+    /** Removes the subvolume that has this name in a folder. */
+    static void remove(int folder, byte[] name) throws Posix.Failure {
+        try (Arena memory = Arena.ofConfined()) {
+            // struct btrfs_ioctl_vol_args: i64 fd, name
+            MemorySegment order = argument(memory);
+            MemorySegment.copy(name, 0, order, JAVA_BYTE, 8, name.length);
+            Posix.ioctl(folder, SNAP_DESTROY, order, name);
+        }
+    }
+
+    /** The paths, below a folder, of the subvolumes that are nested directly in its own; about {@code most} at most. */
+    static List<byte[]> nested(int folder, int most) throws Posix.Failure {
+        List<byte[]> paths = new ArrayList<>();
+        try (Arena memory = Arena.ofConfined()) {
+            // struct btrfs_ioctl_get_subvol_rootref_args: u64 next, 255 (u64 id, u64 in), u8 count
+            MemorySegment page = argument(memory);
+            MemorySegment lookup = argument(memory);
+            boolean more = true;
+            while (more && paths.size() < most) {
+                more = nextPage(folder, page);
+                int count = page.get(JAVA_BYTE, ARGUMENT_BYTES - 8) & 0xff;
+                for (int i = 0; i < count; i++) {
+                    // struct btrfs_ioctl_ino_lookup_user_args: u64 in, u64 id, name[256], path
+                    lookup.fill((byte) 0);
+                    lookup.set(JAVA_LONG, 0, page.get(JAVA_LONG, 16 + 16L * i));
+                    lookup.set(JAVA_LONG, 8, page.get(JAVA_LONG, 8 + 16L * i));
+                    try {
+                        Posix.ioctl(folder, INO_LOOKUP_USER, lookup, HERE);
+                    } catch (Posix.Failure e) {
+                        continue; // it is beside the folder, or gone
+                    }
+                    ByteArrayOutputStream path = new ByteArrayOutputStream();
+                    copyText(lookup, 272, path);
+                    copyText(lookup, 16, path);
+                    paths.add(path.toByteArray());
+                }
+            }
+        }
+        return paths;
+    }
+
+    /** Fills the page, and answers whether another one follows. */
+    private static boolean nextPage(int folder, MemorySegment page) throws Posix.Failure {
+        try {
+            Posix.ioctl(folder, GET_SUBVOL_ROOTREF, page, HERE);
+            return false;
+        } catch (Posix.Failure e) {
+            if (e.errno() != EOVERFLOW) {
+                throw e;
+            }
+            return true;
+        }
+    }
+
+    private static void copyText(MemorySegment from, long offset, ByteArrayOutputStream to) {
+        for (long at = offset; at < from.byteSize() && from.get(JAVA_BYTE, at) != 0; at++) {
+            to.write(from.get(JAVA_BYTE, at));
+        }
+    }
+}

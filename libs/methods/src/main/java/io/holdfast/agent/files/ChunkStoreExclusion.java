@@ -1,0 +1,69 @@
+package io.holdfast.agent.files;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
+
+import java.io.IOException;
+import java.util.Arrays;
+import java.util.Collections;
+import java.util.List;
+import java.util.Optional;
+import java.util.Set;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
+
+/** Keeps Holdfast's chunk stores out of backups: a store that holds a backup of itself doubles each time. */
+final class ChunkStoreExclusion {
+    private static final byte[] MARKER = "STORE".getBytes(UTF_8);
+    private static final Pattern MARKER_TEXT =
+            Pattern.compile("holdfastStore \\d+\nincarnation (\\S+)\n");
+    private static final Set<String> PARTS =
+            Set.of("STORE", "LOCK", "RECORD", "RECORD.before", "packs", "index", "nodes");
+
+    private ChunkStoreExclusion() {}
+
+    /**
+     * The names in a folder that are to be backed up; logs why when a store is left out.
+     *
+     * @param isSource whether the folder was named as a source, or leads to one
+     */
+    static List<byte[]> withoutStore(
+            BackupJob.Pass pass,
+            FolderHandles folders,
+            byte[] path,
+            List<byte[]> sorted,
+            boolean isSource) {
+        Optional<String> store =
+                Collections.binarySearch(sorted, MARKER, Arrays::compareUnsigned) < 0
+                        ? Optional.empty()
+                        : incarnation(folders, path);
+        boolean receives = store.equals(Optional.of(pass.store().toString()));
+        if (store.isEmpty() || (isSource && !receives)) {
+            return sorted;
+        }
+        String own = "left out: this is the chunk store that receives the backup";
+        if (!receives) {
+            pass.monitor()
+                    .warning(
+                            path,
+                            "left out: this is a Holdfast chunk store. Exclude it; or, if it is another cluster's, name it as a source");
+        } else if (isSource) {
+            pass.monitor().warning(path, own + ". Correct the client's sources");
+        } else {
+            pass.monitor().info(path, own);
+        }
+        return sorted.stream().filter(name -> !PARTS.contains(new String(name, UTF_8))).toList();
+    }
+
+    private static Optional<String> incarnation(FolderHandles folders, byte[] path) {
+        try (OpenFile marker = OpenFile.open(folders.open(path), MARKER)) {
+            Matcher text = MARKER_TEXT.matcher(new String(marker.data().readNBytes(100), UTF_8));
+            // In a shared folder, one user must not hide the files of another.
+            int owner = Posix.stat(folders.open(path), "packs".getBytes(UTF_8)).uid();
+            return text.matches() && marker.stat().uid() == owner
+                    ? Optional.of(text.group(1))
+                    : Optional.empty();
+        } catch (IOException e) {
+            return Optional.empty(); // the folder is backed up like any other
+        }
+    }
+}

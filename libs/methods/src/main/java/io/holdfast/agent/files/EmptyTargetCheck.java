@@ -1,0 +1,96 @@
+package io.holdfast.agent.files;
+
+import io.holdfast.agent.piece.JobFailed;
+import io.holdfast.agent.piece.PieceReader;
+import io.holdfast.chunk.ManifestEntry;
+import io.holdfast.standard.Overwrite;
+import java.io.IOException;
+import java.io.UncheckedIOException;
+import java.util.Objects;
+
+/**
+ * Checks what a target may hold when the order does not say what to overwrite. A whole tree needs an empty folder. Chosen
+ * paths, and a piece of one file, need only the names that they make at the top of the target.
+ */
+final class EmptyTargetCheck {
+    private EmptyTargetCheck() {}
+
+    /**
+     * Looks, before anything is written.
+     *
+     * @param target its descriptor
+     * @throws JobFailed when something is in the way
+     */
+    static void check(int target, RestoreJob.Spec spec, PieceReader piece, RestoreRoot start)
+            throws IOException {
+        requireOwnPlace(target, spec, piece, start);
+        if (spec.overwrite() != Overwrite.REFUSE || Posix.isEmpty(target, spec.target())) {
+            return;
+        }
+        IncludeFilter include = start.include();
+        if (start.top().type() != ManifestEntry.Type.DIRECTORY) {
+            requireFree(RestoreJob.nameOfSingle(piece), target, spec);
+            return;
+        }
+        if (spec.from().isEmpty() && include.everything()) {
+            throw refused(spec, "is not empty");
+        }
+        try {
+            for (ManifestEntry entry : piece.entries(start.top())) {
+                if (include.wants(entry.name()) || include.leadsTo(entry.name())) {
+                    requireFree(entry.name(), target, spec);
+                }
+            }
+        } catch (UncheckedIOException e) {
+            throw Objects.requireNonNull(e.getCause());
+        }
+    }
+
+    /**
+     * Who names {@code /etc} as the target of {@code /etc/motd} expects a file. A thief can make it a folder, and fill that with
+     * what he wants in {@code /etc}.
+     */
+    private static void requireOwnPlace(
+            int target, RestoreJob.Spec spec, PieceReader piece, RestoreRoot start)
+            throws IOException {
+        String path = RestoreRoot.path(piece.header().record(), spec);
+        String above = RestoreRoot.normal(path.substring(0, path.lastIndexOf('/') + 1));
+        if (start.top().type() == ManifestEntry.Type.DIRECTORY
+                && start.include().everything()
+                && !path.equals("/")
+                && TargetPathTrace.direct(TargetFolders.utf8(above))
+                        .equals(TargetPathTrace.direct(spec.target()))
+                && !Posix.isEmpty(target, spec.target())) {
+            throw new JobFailed(
+                    "%s is a folder in this backup, and all that is in it would be put into %s; nothing was restored. Name %s as the target, or an empty folder"
+                            .formatted(path, above, path));
+        }
+    }
+
+    /** Asks for each name: a thief's earlier restore may have left more of them than the heap holds. */
+    private static void requireFree(byte[] name, int target, RestoreJob.Spec spec)
+            throws IOException {
+        if (!PathBytes.isSafeName(name)) {
+            return; // it is refused when its turn comes
+        }
+        try {
+            Posix.stat(target, name);
+        } catch (Posix.Failure e) {
+            if (e.errno() == Posix.ENOENT) {
+                return;
+            }
+            throw e;
+        }
+        throw refused(spec, "has '" + PathBytes.text(name) + "' already");
+    }
+
+    private static JobFailed refused(RestoreJob.Spec spec, String why) {
+        return new JobFailed(
+                "Target "
+                        + PathBytes.text(spec.target())
+                        + " "
+                        + why
+                        + "; nothing was restored. Name an empty folder, or say what to replace"
+                        + " with --overwrite (never, older, changed, always)");
+    }
+}

@@ -1,0 +1,100 @@
+package io.holdfast.agent.files;
+
+import io.holdfast.agent.piece.JobStorage;
+import io.holdfast.chunk.ChunkId;
+import java.io.IOException;
+import java.nio.file.NoSuchFileException;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Looks files up in the {@link FileCache}s of a source: that of the last backup, and that of one interrupted since. Only caches whose
+ * piece the storage has are used. Thread-safe.
+ */
+final class FileCacheLookup implements AutoCloseable {
+    private static final Logger log = LoggerFactory.getLogger(FileCacheLookup.class);
+
+    /** Nothing is known. */
+    static final FileCacheLookup NONE = new FileCacheLookup(List.of(), null);
+
+    private final List<FileCache> caches;
+
+    /** Of the last whole backup. A part piece may lack the nodes that its cache names. */
+    private final @Nullable FileCache whole;
+
+    private FileCacheLookup(List<FileCache> caches, @Nullable FileCache whole) {
+        this.whole = whole;
+        this.caches = caches;
+    }
+
+    /**
+     * Opens the caches that can be used.
+     *
+     * @param files the newest first; the last is that of a whole backup
+     */
+    static FileCacheLookup open(List<Path> files, FileCache.Key key, JobStorage storage)
+            throws IOException {
+        List<FileCache> found = new ArrayList<>();
+        FileCache whole = null;
+        for (Path file : files) {
+            try {
+                found.add(FileCache.open(file, key));
+                whole = file.equals(files.getLast()) ? found.getLast() : null;
+            } catch (NoSuchFileException e) {
+                // There was no such backup yet.
+            } catch (FileCache.Unusable e) {
+                log.info("{}", e.getMessage());
+            }
+        }
+        if (found.isEmpty()) {
+            return NONE;
+        }
+        Set<ChunkId> held = storage.knows(found.stream().map(FileCache::piece).toList());
+        List<FileCache> used = new ArrayList<>();
+        for (FileCache cache : found) {
+            if (held.contains(cache.piece())) {
+                used.add(cache);
+            } else {
+                log.info("piece {} of a file cache is not at this storage", cache.piece());
+                cache.close();
+            }
+        }
+        return new FileCacheLookup(used, whole);
+    }
+
+    /** The files of a folder that are known, by name. */
+    Map<FileCache.Name, FileCache.Known> folder(byte[] folder) {
+        Map<FileCache.Name, FileCache.Known> known = Map.of();
+        for (FileCache cache : caches.reversed()) {
+            try {
+                Map<FileCache.Name, FileCache.Known> more = cache.folder(folder);
+                if (!cache.equals(whole) && !more.isEmpty()) {
+                    more.remove(FileCache.NODES);
+                }
+                if (known.isEmpty()) {
+                    known = more;
+                } else if (!more.isEmpty()) {
+                    known = new HashMap<>(known);
+                    known.putAll(more);
+                }
+            } catch (IOException e) {
+                log.info("{}; {} is read again", e.getMessage(), PathBytes.text(folder));
+            }
+        }
+        return known;
+    }
+
+    @Override
+    public void close() throws IOException {
+        for (FileCache cache : caches) {
+            cache.close();
+        }
+    }
+}

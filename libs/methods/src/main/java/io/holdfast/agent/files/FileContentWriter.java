@@ -1,0 +1,414 @@
+package io.holdfast.agent.files;
+
+import io.holdfast.agent.piece.JobFailed;
+import io.holdfast.agent.piece.JobMonitor;
+import io.holdfast.agent.piece.JobStorage;
+import io.holdfast.agent.piece.PieceReader;
+import io.holdfast.chunk.FrameDecoder;
+import io.holdfast.chunk.ManifestEntry;
+import io.holdfast.chunk.Reference;
+import io.holdfast.chunk.StoreException;
+import io.holdfast.standard.Overwrite;
+import java.io.IOException;
+import java.io.UncheckedIOException;
+import java.util.ArrayList;
+import java.util.Arrays;
+import java.util.List;
+import java.util.Objects;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Fetches the chunks of files, verifies them, and writes the files into a restore's target. A file gets its name only
+ * when it is whole and has its attributes. One for each thread; not thread-safe.
+ */
+final class FileContentWriter implements AutoCloseable {
+    private static final String DAMAGED = ".holdfast-damaged";
+    private static final int SLICE_CHUNKS = 1024;
+    private static final int HOLE_BYTES = 64 << 10;
+    private static final byte[] ZEROS = new byte[1 << 20];
+
+    private final RestoreState state;
+    private final RestoreJob.Spec spec;
+    private final JobMonitor monitor;
+    private final AttributeWriter attributes;
+    private final FileFlagWriter flags;
+    private final JobStorage storage;
+    private final TargetFolders folders;
+    private final FrameDecoder decoder = new FrameDecoder();
+    private @Nullable Open open;
+
+    FileContentWriter(
+            RestoreState state,
+            JobStorage storage,
+            int target,
+            AttributeWriter attributes,
+            FileFlagWriter flags) {
+        this.state = state;
+        this.spec = state.spec();
+        this.monitor = state.monitor();
+        this.attributes = attributes;
+        this.flags = flags;
+        this.storage = storage;
+        this.folders = new TargetFolders(target, state::temporaryName);
+    }
+
+    /** A chunk to fetch: the {@code index}th of a batch's {@code file}th file, and of {@code files - 1} files after it. */
+    private record Wanted(Reference chunk, int file, int index, int files) {
+        Wanted forOneMore() {
+            return new Wanted(chunk, file, index, files + 1);
+        }
+    }
+
+    /** A file being written. */
+    private static final class Open {
+        final FileRestoreTask task;
+        final int fd;
+        final TargetFolders.Place place;
+        boolean closed;
+        long position;
+        long dataBytes;
+        int holes;
+        boolean endsInHole;
+
+        Open(FileRestoreTask task, int fd, TargetFolders.Place place) {
+            this.task = task;
+            this.fd = fd;
+            this.place = place;
+        }
+
+        /** How many bytes of content follow here, past a hole that begins here. */
+        long untilHole() {
+            List<ManifestEntry.Hole> all = task.entry().holes();
+            if (holes < all.size() && all.get(holes).offset() == position) {
+                position += all.get(holes).length();
+                holes++;
+            }
+            return holes < all.size() ? all.get(holes).offset() - position : Long.MAX_VALUE;
+        }
+    }
+
+    /** Writes these files. A failure that concerns one file alone is logged, and the others go on. */
+    void batch(List<FileRestoreTask> files) throws IOException {
+        // Positions of the batch: every chunk of every file, in order.
+        List<FileRestoreTask> withContent = new ArrayList<>();
+        for (FileRestoreTask file : files) {
+            if (file.entry().content().isEmpty()) {
+                if (begin(file)) {
+                    finish();
+                }
+            } else {
+                withContent.add(file);
+            }
+        }
+        int fileAt = 0;
+        int chunkAt = 0;
+        while (fileAt < withContent.size()) {
+            List<Wanted> wanted = new ArrayList<>();
+            int f = fileAt;
+            int c = chunkAt;
+            while (f < withContent.size() && wanted.size() < SLICE_CHUNKS) {
+                List<Reference> content = withContent.get(f).entry().content();
+                try {
+                    if (!wanted.isEmpty()
+                            && sharesChunk(
+                                    withContent.get(f), withContent.get(Math.max(0, f - 1)))) {
+                        wanted.add(wanted.removeLast().forOneMore());
+                        f++;
+                        continue;
+                    }
+                    wanted.add(new Wanted(content.get(c), f, c, 1));
+                } catch (UncheckedIOException e) {
+                    if (wanted.isEmpty()) {
+                        throughDamagedList(
+                                withContent.get(f), c, Objects.requireNonNull(e.getCause()));
+                        f++;
+                        c = 0;
+                        continue;
+                    }
+                    break; // first what comes before
+                }
+                c++;
+                if (c == content.size()) {
+                    f++;
+                    c = 0;
+                }
+            }
+            int[] done = {0};
+            try {
+                storage.read(
+                        wanted.stream().map(one -> one.chunk().id()).toList(),
+                        (id, frame) -> {
+                            Wanted one = wanted.get(done[0]++);
+                            byte[] plain = null;
+                            for (int i = 0; i < one.files(); i++) {
+                                plain = chunk(withContent.get(one.file() + i), one, frame, plain);
+                            }
+                        });
+                // The rest of a file that has failed is not read: it would count against no limit.
+                boolean failed = c > 0 && open == null;
+                fileAt = failed ? f + 1 : f;
+                chunkAt = failed ? 0 : c;
+            } catch (IOException e) {
+                monitor.checkCancelled();
+                String damage = PieceReader.damage(e);
+                if (damage == null || done[0] >= wanted.size()) {
+                    throw e;
+                }
+                Wanted lost = wanted.get(done[0]);
+                FileRestoreTask file = withContent.get(lost.file());
+                if (lost.index() == 0) {
+                    begin(file);
+                }
+                damaged(file, damage);
+                fileAt = lost.file() + 1;
+                chunkAt = 0;
+            }
+        }
+    }
+
+    /** Whether two files are of one {@link SmallFileBundler}, or small and equal: their chunk is fetched and opened once. */
+    private static boolean sharesChunk(FileRestoreTask file, FileRestoreTask before) {
+        List<Reference> content = file.entry().content();
+        return content.size() == 1
+                && before.entry().content().size() == 1
+                && content.getFirst().equals(before.entry().content().getFirst());
+    }
+
+    /** The list of a file's chunks is damaged from {@code chunk} on. */
+    private void throughDamagedList(FileRestoreTask file, int chunk, IOException e)
+            throws IOException {
+        String damage = PieceReader.damage(e);
+        if (damage == null) {
+            throw e;
+        }
+        if (chunk == 0) {
+            begin(file);
+        }
+        damaged(file, damage);
+    }
+
+    /**
+     * One chunk of a file; a failure that concerns the file alone is told and does not throw.
+     *
+     * @param opened the frame's plain bytes, if an earlier file has needed them
+     * @return the same, for the next file
+     */
+    private byte @Nullable [] chunk(
+            FileRestoreTask file, Wanted wanted, byte[] frame, byte @Nullable [] opened)
+            throws IOException {
+        monitor.checkCancelled();
+        monitor.checkBytes();
+        if (wanted.index() == 0 && !begin(file)) {
+            return opened;
+        }
+        Open at = open;
+        if (at == null || at.task != file) {
+            return opened; // failed before, which was told
+        }
+        byte[] plain;
+        try {
+            plain = opened == null ? decoder.data(wanted.chunk(), frame) : opened;
+        } catch (StoreException.Corrupt e) {
+            damaged(file, String.valueOf(e.getMessage()));
+            return null;
+        }
+        append(at, wanted.index(), plain);
+        return plain;
+    }
+
+    private void append(Open at, int index, byte[] plain) throws IOException {
+        FileRestoreTask file = at.task;
+        if (plain.length == 0 && file.entry().content().size() > 1) {
+            damaged(file, "one of its chunks is empty");
+            return;
+        }
+        try {
+            write(at, plain);
+            if (index == file.entry().content().size() - 1) {
+                finish();
+            }
+        } catch (IOException e) {
+            if (e instanceof Posix.Failure failure && failure.errno() == Posix.ENOSPC) {
+                throw new JobFailed(
+                        "The target is full at "
+                                + PathBytes.text(file.path())
+                                + "; what was restored stays, and no other file was changed. Free space, then restore again with --overwrite changed");
+            }
+            drop(file, "not restored: " + FileScanner.reason(e));
+        }
+    }
+
+    private boolean begin(FileRestoreTask file) throws IOException {
+        abandon();
+        byte[] path = file.path();
+        try {
+            TargetFolders.Place place = folders.place(path, true);
+            int fd =
+                    Posix.openat(
+                            place.folder(),
+                            place.name(),
+                            Posix.O_WRONLY | Posix.O_CREAT | Posix.O_EXCL | Posix.O_NOFOLLOW,
+                            0600);
+            try {
+                // Some flags can be set on empty files alone.
+                flags.setFirst(fd, path, file.entry());
+                monitor.holes(file.entry().holes().size());
+                if (!file.entry().holes().isEmpty()) {
+                    // XFS sets room aside behind a file that grows, and keeps it in the next hole.
+                    Posix.ftruncate(fd, file.entry().size(), path);
+                }
+                open = new Open(file, fd, place);
+                return true;
+            } catch (IOException e) {
+                Posix.close(fd);
+                TargetFolders.discard(place, false);
+                throw e;
+            }
+        } catch (IOException e) {
+            state.failed(file.entry());
+            monitor.error(file.path(), "not restored: " + FileScanner.reason(e));
+            return false;
+        }
+    }
+
+    /** Writes a chunk, or the part of it that is the file's, between the holes. */
+    private void write(Open at, byte[] plain) throws IOException {
+        ManifestEntry entry = at.task.entry();
+        boolean alone = entry.content().size() > 1;
+        int from = alone ? 0 : Math.min(entry.offset(), plain.length);
+        int to = alone ? plain.length : (int) Math.min(plain.length, from + entry.dataBytes());
+        boolean hole = to - from >= HOLE_BYTES && isZero(plain, from, to);
+        at.endsInHole = hole;
+        at.dataBytes += to - from;
+        monitor.countRead(to - from);
+        while (from < to) {
+            int length = (int) Math.min(to - from, at.untilHole());
+            if (!hole) {
+                length = Posix.pwrite(at.fd, plain, from, length, at.position, entry.name());
+            }
+            at.position += length;
+            from += length;
+        }
+        state.wrote();
+    }
+
+    /** The file is whole: attributes, and its name. */
+    private void finish() throws IOException {
+        Open at = open;
+        if (at == null) {
+            return;
+        }
+        FileRestoreTask file = at.task;
+        ManifestEntry entry = file.entry();
+        byte[] path = file.path();
+        if (at.dataBytes != entry.dataBytes()) {
+            damaged(
+                    file,
+                    "its chunks hold " + at.dataBytes + " bytes instead of " + entry.dataBytes());
+            return;
+        }
+        try {
+            if (at.endsInHole || at.position < entry.size()) {
+                Posix.ftruncate(at.fd, entry.size(), path);
+            }
+            attributes.set(at.fd, path, entry, false);
+            if (FileFlagWriter.hasLast(entry)) {
+                flags.setLater(file.at(), entry, Posix.fstat(at.fd, path));
+            }
+            if (spec.overwrite().replaces() && OverwriteCheck.at(folders, path) != null) {
+                // Otherwise a power loss or a late write error could cost both the old and the new
+                // file.
+                Posix.fsync(at.fd, path);
+            }
+            if (spec.overwrite() == Overwrite.OLDER) {
+                FileScanner.Stat now = OverwriteCheck.at(folders, path);
+                if (now != null && OverwriteCheck.stays(Overwrite.OLDER, entry, now)) {
+                    state.failed(entry); // nothing may become a link to it
+                    monitor.countUnchanged();
+                    abandon();
+                    return;
+                }
+            }
+            at.closed = true;
+            Posix.closeWritten(at.fd, path);
+            folders.publish(at.place, path, spec.overwrite().replaces(), false);
+            open = null;
+            monitor.countFile();
+        } catch (IOException e) {
+            drop(file, "not restored: " + FileScanner.reason(e));
+        }
+    }
+
+    /** Keeps what came before the damaged chunk beside the file's name. */
+    private void damaged(FileRestoreTask file, String why) {
+        state.failed(file.entry());
+        Open at = open;
+        String kept = "nothing of it is kept";
+        if (at != null && at.task == file) {
+            byte[] aside = concat(TargetFolders.last(file.path()), TargetFolders.utf8(DAMAGED));
+            try {
+                int folder = folders.open(TargetFolders.parent(file.path()));
+                if (at.position > 0 && PathBytes.isSafeName(aside)) {
+                    Posix.ftruncate(at.fd, at.position, aside);
+                    Posix.renameat(at.place.folder(), at.place.name(), folder, aside);
+                    kept = "its first " + at.position + " bytes are in " + PathBytes.text(aside);
+                } else {
+                    Posix.unlinkat(at.place.folder(), at.place.name(), false);
+                }
+            } catch (Posix.Failure e) {
+                kept = "its rest could not be set aside: " + e.getMessage();
+            }
+            close(at);
+        }
+        monitor.error(file.path(), "damaged: " + why + "; " + kept);
+    }
+
+    private void drop(FileRestoreTask file, String why) {
+        state.failed(file.entry());
+        monitor.error(file.path(), why);
+        abandon();
+    }
+
+    /** Removes a file that is not whole. */
+    private void abandon() {
+        Open at = open;
+        if (at != null) {
+            try {
+                Posix.unlinkat(at.place.folder(), at.place.name(), false);
+            } catch (Posix.Failure e) {
+                monitor.warning(at.task.path(), "an incomplete file stays: " + e.getMessage());
+            }
+            close(at);
+        }
+    }
+
+    private void close(Open at) {
+        if (!at.closed) {
+            Posix.close(at.fd);
+        }
+        open = null;
+    }
+
+    @Override
+    public void close() {
+        abandon();
+        folders.close();
+        decoder.close();
+    }
+
+    private static byte[] concat(byte[] a, byte[] b) {
+        byte[] both = Arrays.copyOf(a, a.length + b.length);
+        System.arraycopy(b, 0, both, a.length, b.length);
+        return both;
+    }
+
+    static boolean isZero(byte[] bytes, int from, int to) {
+        for (int at = from; at < to; at += ZEROS.length) {
+            int length = Math.min(ZEROS.length, to - at);
+            if (!Arrays.equals(bytes, at, at + length, ZEROS, 0, length)) {
+                return false;
+            }
+        }
+        return true;
+    }
+}

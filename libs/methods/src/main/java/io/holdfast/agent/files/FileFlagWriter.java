@@ -1,0 +1,177 @@
+package io.holdfast.agent.files;
+
+import io.holdfast.agent.piece.JobMonitor;
+import io.holdfast.chunk.FileAttributes;
+import io.holdfast.chunk.ManifestEntry;
+import java.util.ArrayList;
+import java.util.List;
+
+/**
+ * Gives restored files and folders the flags that {@code chattr} sets. Most flags are set at once; those that would
+ * hinder the restore are set last. Thread-safe.
+ */
+final class FileFlagWriter {
+    /** Of a {@link Flagged} with what was found, but for its path. */
+    private static final int ENTRY_BYTES = 180;
+
+    /** Immutable and append-only would hinder the restore itself, synchronous ones slow it down. */
+    private static final int LAST_FLAGS = 0x10 | 0x20 | 0x8 | 0x10000;
+
+    /** What chattr calls them, by number of the bit. */
+    private static final String FLAG_LETTERS = "sucSiadA..m...jtDT.....C";
+
+    private final RestoreState state;
+    private final JobMonitor monitor;
+    private final long mostLinked;
+    private final Waiting single = new Waiting();
+
+    /** These may still get other names, and so wait to the very end. */
+    private final Waiting linked = new Waiting();
+
+    /** What gets its last flags when nothing else is to be done with it. Many may wait, so it keeps nothing of the manifest. */
+    private record Flagged(TreePath at, FileScanner.Stat found, int flags) {
+        byte[] path() {
+            return at.bytes();
+        }
+    }
+
+    /** Counted in bytes, for each keeps the names of all folders above it. */
+    private static final class Waiting {
+        private List<Flagged> all = new ArrayList<>();
+        private long bytes;
+
+        synchronized void add(Flagged one) {
+            bytes +=
+                    ENTRY_BYTES
+                            + one.at()
+                                    .memoryBeside(
+                                            all.isEmpty() ? TreePath.TOP : all.getLast().at());
+            all.add(one);
+        }
+
+        synchronized long bytes() {
+            return bytes;
+        }
+
+        synchronized List<Flagged> take() {
+            List<Flagged> taken = all;
+            all = new ArrayList<>();
+            bytes = 0;
+            return taken;
+        }
+    }
+
+    /** Files with hard links may take a twelfth of the memory. */
+    FileFlagWriter(RestoreState state) {
+        this(state, Runtime.getRuntime().maxMemory() / 12);
+    }
+
+    /** @param mostLinked bytes of memory for files with hard links */
+    FileFlagWriter(RestoreState state, long mostLinked) {
+        this.mostLinked = mostLinked;
+        this.state = state;
+        this.monitor = state.monitor();
+    }
+
+    /** Sets and clears the flags that do not hinder what is still to be done with the file. */
+    void setFirst(int fd, byte[] path, ManifestEntry entry) throws Posix.Failure {
+        setFlags(fd, path, entry.attributes().flags() & ~LAST_FLAGS, entry.attributes().flags());
+    }
+
+    /** Whether an entry has flags that must wait. */
+    static boolean hasLast(ManifestEntry entry) {
+        return (entry.attributes().flags() & LAST_FLAGS) != 0;
+    }
+
+    /** Keeps the flags that must wait for {@link #setLast}. */
+    void setLater(TreePath at, ManifestEntry entry, FileScanner.Stat found) {
+        if (!hasLast(entry)) {
+            return;
+        }
+        Flagged one = new Flagged(at, found, entry.attributes().flags());
+        if (entry.hardlink() == 0) {
+            single.add(one);
+        } else if (linked.bytes() < mostLinked) {
+            linked.add(one);
+        } else {
+            monitor.warning(
+                    at.bytes(),
+                    "flags not restored: this agent has no memory for more files with flags and hard links; restore it by its path");
+        }
+    }
+
+    /** The memory that {@link #setLast} would free at any time. The caller keeps it small. */
+    long waitingKilobytes() {
+        return single.bytes() >> 10;
+    }
+
+    /**
+     * Sets the flags that make things immutable.
+     *
+     * @param last whether no file gets another name any more, which an immutable one cannot
+     */
+    void setLast(FolderHandles folders, boolean last) {
+        set(single.take(), folders);
+        if (last) {
+            set(linked.take(), folders);
+        }
+    }
+
+    private void set(List<Flagged> flagged, FolderHandles folders) {
+        for (Flagged one : flagged) {
+            try {
+                int folder = folders.open(TargetFolders.parent(one.path()));
+                byte[] name = TargetFolders.last(one.path());
+                int fd =
+                        Posix.openat(
+                                folder,
+                                name.length == 0 ? TargetFolders.utf8(".") : name,
+                                Posix.O_RDONLY | Posix.O_NONBLOCK | Posix.O_NOFOLLOW,
+                                0);
+                try {
+                    if (state.isSame(one.path(), one.found(), Posix.fstat(fd, one.path()))) {
+                        setFlags(fd, one.path(), one.flags(), LAST_FLAGS);
+                    }
+                } finally {
+                    Posix.close(fd);
+                }
+            } catch (Posix.Failure e) {
+                monitor.warning(one.path(), "flags not restored: " + e.getMessage());
+            }
+        }
+    }
+
+    /**
+     * Sets the flags of an open file to exactly {@code flags}.
+     *
+     * @param told those whose failure is told; others were inherited, and may stay
+     */
+    private void setFlags(int fd, byte[] path, int flags, int told) throws Posix.Failure {
+        int now = Posix.flags(fd, path);
+        int wanted = now & ~FileAttributes.SETTABLE_FLAGS | flags;
+        if (now == wanted) {
+            return;
+        }
+        try {
+            Posix.setFlags(fd, wanted, path);
+        } catch (Posix.Failure all) {
+            // Some file systems have only some of them.
+            StringBuilder lost = new StringBuilder();
+            for (int bits = now ^ wanted; bits != 0; bits &= bits - 1) {
+                int bit = Integer.lowestOneBit(bits);
+                try {
+                    Posix.setFlags(fd, now ^ bit, path);
+                    now ^= bit;
+                } catch (Posix.Failure e) {
+                    if ((told & bit) != 0) {
+                        lost.append(FLAG_LETTERS.charAt(Integer.numberOfTrailingZeros(bit)));
+                    }
+                }
+            }
+            if (!lost.isEmpty()) {
+                monitor.warning(
+                        path, "flags " + lost + " (chattr) not restored: " + all.getMessage());
+            }
+        }
+    }
+}

@@ -1,0 +1,75 @@
+package io.holdfast.agent.files;
+
+import java.util.ArrayList;
+import java.util.Arrays;
+import java.util.List;
+
+/**
+ * Folders below one that is open, reached step by step: each from its parent's descriptor, never
+ * through a symlink. Whoever replaces a folder by a symlink while a job runs gets an error, not a
+ * file of another place; and no path is too long. Keeps the last path open, because neighbours come
+ * together. One per thread, not thread-safe; the first folder's descriptor is shared and not closed
+ * here.
+ */
+class FolderHandles implements AutoCloseable {
+    private final int first;
+    private final SnapshotView view;
+    private final List<byte[]> names = new ArrayList<>();
+    private final List<Integer> descriptors = new ArrayList<>();
+
+    FolderHandles(int first) {
+        this(first, SnapshotView.NONE);
+    }
+
+    /** Folders that may lie in several snapshots. */
+    FolderHandles(int first, SnapshotView view) {
+        this.first = first;
+        this.view = view;
+    }
+
+    /**
+     * A descriptor of a folder, valid until another folder is asked for.
+     *
+     * @param relative path below the first folder, names joined by slashes; empty for that one
+     */
+    final int open(byte[] relative) throws Posix.Failure {
+        int depth = 0;
+        int from = 0;
+        while (from < relative.length) {
+            int to = from;
+            while (to < relative.length && relative[to] != '/') {
+                to++;
+            }
+            if (depth == names.size()
+                    || !Arrays.equals(
+                            names.get(depth), 0, names.get(depth).length, relative, from, to)) {
+                byte[] name = Arrays.copyOfRange(relative, from, to);
+                truncate(depth);
+                int fd =
+                        view.open(
+                                depth == 0 ? first : descriptors.get(depth - 1),
+                                name,
+                                relative,
+                                to);
+                names.add(name);
+                descriptors.add(fd);
+            }
+            depth++;
+            from = to + 1;
+        }
+        truncate(depth);
+        return depth == 0 ? first : descriptors.get(depth - 1);
+    }
+
+    private void truncate(int depth) {
+        while (names.size() > depth) {
+            names.removeLast();
+            Posix.close(descriptors.removeLast());
+        }
+    }
+
+    @Override
+    public void close() {
+        truncate(0);
+    }
+}

@@ -1,0 +1,92 @@
+package io.holdfast.agent.files;
+
+import io.holdfast.agent.piece.JobFailed;
+import io.holdfast.chunk.ManifestEntry;
+import java.util.Map;
+import java.util.function.LongUnaryOperator;
+
+/**
+ * Shares the heap among the folders that a backup has begun and not written yet. A tree may be a thief's, or any user's, and
+ * made to fill it: with long links, attributes, holes, or large folders in each other. So a folder, with those above it, may hold
+ * {@value #SHARES} times what is still spare. The heaviest one stops first, and leaves room for all that are light. What folders
+ * hold is reckoned; what is spare is measured. Thread-safe.
+ *
+ * @see "Choudhury and Hahne, Dynamic queue length thresholds for shared-memory packet switches, 1998"
+ */
+final class FolderHeapBudget {
+    private static final int SHARES = 3;
+
+    private static final int CHUNK_BYTES = 200;
+    private static final int HOLE_BYTES = 40;
+    private static final int XATTR_BYTES = 128;
+
+    private final LongUnaryOperator measure;
+    private final long step;
+    private long held;
+    private long heldThen;
+    private long spareThen = Long.MAX_VALUE / SHARES / 2;
+
+    /**
+     * Memory of which nothing is held yet.
+     *
+     * @param measure as {@code HeapGuard.spare}
+     * @param step it measures whenever folders hold so many bytes more, or less
+     */
+    FolderHeapBudget(LongUnaryOperator measure, long step) {
+        this.measure = measure;
+        this.step = step;
+    }
+
+    /** What an entry takes beyond a plain one, in bytes. */
+    static long beyondPlain(ManifestEntry entry) {
+        long bytes =
+                entry.linkTarget().length + ofContent(entry.content().size(), entry.holes().size());
+        for (Map.Entry<String, byte[]> xattr : entry.attributes().xattrs().entrySet()) {
+            bytes += XATTR_BYTES + xattr.getKey().length() + xattr.getValue().length;
+        }
+        return bytes;
+    }
+
+    /** The same of a file's content. */
+    static long ofContent(int chunks, int holes) {
+        return (long) CHUNK_BYTES * Math.max(0, chunks - 1) + (long) HOLE_BYTES * holes;
+    }
+
+    /** Comes before a folder's first entry. */
+    synchronized void begin(SourceFolder folder) {
+        for (SourceFolder at = folder.parent; at != null; at = at.parent) {
+            folder.heldAbove += at.held;
+        }
+    }
+
+    synchronized void add(SourceFolder folder, long bytes) {
+        folder.held += bytes;
+        held += bytes;
+    }
+
+    /** Forgets a folder that is written. */
+    synchronized void end(SourceFolder folder) {
+        held -= folder.held;
+        folder.held = 0;
+    }
+
+    /** Whether a folder may take more. */
+    synchronized boolean hasRoom(SourceFolder folder) {
+        if (Math.abs(held - heldThen) > step) {
+            heldThen = held;
+            spareThen = measure.applyAsLong(held / SHARES + 2 * step);
+        }
+        return folder.heldAbove + folder.held <= SHARES * (spareThen - (held - heldThen));
+    }
+
+    /** The same. @throws JobFailed when no folder may: all the rest of the tree would be left out */
+    synchronized boolean admits(SourceFolder folder) throws JobFailed {
+        boolean room = hasRoom(folder);
+        if (spareThen < 0) {
+            throw new JobFailed(
+                    "This agent's memory is full at '%s'; nothing was backed up. Exclude that folder, or give the agent more: -Xmx in HOLDFAST_JAVA_OPTS"
+                            .formatted(PathBytes.text(folder.at.name())));
+        }
+        return room;
+    }
+}

@@ -1,0 +1,110 @@
+package io.holdfast.agent.files;
+
+import io.holdfast.agent.piece.JobMonitor;
+import io.holdfast.chunk.ManifestEntry;
+import java.util.ArrayList;
+import java.util.List;
+
+/**
+ * Restores the files that have several names. The first name gets the content; the others wait here, and become links
+ * when no file is under way. For the walking thread alone.
+ */
+final class HardLinkRestorer {
+    private final RestoreState state;
+    private final JobMonitor monitor;
+    private final int target;
+    private final HardLinkIndex firstNames;
+    private final SourceAncestorPaths places;
+    private final List<Link> links = new ArrayList<>();
+    private boolean linksLost;
+
+    private record Link(TreePath at, int inode) {
+        byte[] path() {
+            return at.bytes();
+        }
+    }
+
+    HardLinkRestorer(
+            RestoreState state, int target, HardLinkIndex firstNames, SourceAncestorPaths places) {
+        this.places = places;
+        this.state = state;
+        this.monitor = state.monitor();
+        this.target = target;
+        this.firstNames = firstNames;
+    }
+
+    /** Takes a further name of a file, to link it later; false when the caller has to make the file itself. */
+    boolean takes(TreePath at, ManifestEntry entry) {
+        if (entry.hardlink() != 0) {
+            if (firstNames.before(entry.hardlink(), at) != null) {
+                links.add(new Link(at, entry.hardlink()));
+                return true;
+            }
+            if (firstNames.isFull() && !linksLost) {
+                linksLost = true;
+                monitor.warning(
+                        at.bytes(),
+                        "more hard links than this agent has memory for: from here on each name"
+                                + " becomes a file of its own. Restore folder by folder, or give"
+                                + " the agent more memory (-Xmx)");
+            }
+        }
+        return false;
+    }
+
+    /** How many names wait. */
+    int waiting() {
+        return links.size();
+    }
+
+    /** Makes the links that wait, and forgets them. */
+    void make(FolderHandles folders) {
+        try (FolderHandles from = new FolderHandles(target)) {
+            for (Link link : links) {
+                monitor.checkCancelled();
+                TreePath firstName = firstNames.of(link.inode());
+                if (firstName == null || state.isLost(link.inode())) {
+                    monitor.error(
+                            link.path(), "not restored: the file it is a hard link to is not");
+                    continue;
+                }
+                byte[] first = firstName.bytes();
+                try {
+                    int source = from.open(TargetFolders.parent(first));
+                    if (places.barsLink(link.path())
+                            && (Posix.stat(source, TargetFolders.last(first)).mode() & Posix.S_IFMT)
+                                    == Posix.S_IFLNK) {
+                        monitor.error(link.path(), "refused: " + SourceAncestorPaths.REDIRECTS);
+                        continue;
+                    }
+                    int folder = folders.open(TargetFolders.parent(link.path()));
+                    byte[] name = TargetFolders.last(link.path());
+                    if (state.spec().overwrite().replaces()) {
+                        byte[] temporary = state.temporaryName();
+                        Posix.linkat(source, TargetFolders.last(first), folder, temporary);
+                        replace(folder, temporary, name);
+                    } else {
+                        Posix.linkat(source, TargetFolders.last(first), folder, name);
+                    }
+                    monitor.countFile();
+                } catch (Posix.Failure e) {
+                    monitor.error(link.path(), "hard link not restored: " + e.getMessage());
+                }
+            }
+        }
+        links.clear();
+    }
+
+    /** A new name takes the place of an old one; of two names of one file nothing is replaced. */
+    private static void replace(int folder, byte[] temporary, byte[] name) throws Posix.Failure {
+        try {
+            Posix.renameat(folder, temporary, folder, name);
+        } finally {
+            try {
+                Posix.unlinkat(folder, temporary, false);
+            } catch (Posix.Failure e) {
+                // As it should be: it was renamed.
+            }
+        }
+    }
+}

@@ -1,0 +1,50 @@
+package io.holdfast.agent.files;
+
+import java.util.ArrayList;
+import java.util.List;
+import org.jspecify.annotations.Nullable;
+
+/** A file with several names: one of them reads it, the others wait for that. */
+final class HardLinkedFile {
+    final int number;
+
+    /** See {@link HardLinkTracker#weigh}, for which alone it is. */
+    long moreBytes;
+
+    private @Nullable FileContent content;
+    private boolean claimed;
+    private boolean counted;
+    private final List<FileReadTask> waiting = new ArrayList<>();
+
+    /** @param counted whether the backup has met the file before, and forgotten its content */
+    HardLinkedFile(int number, boolean counted) {
+        this.number = number;
+        this.counted = counted;
+    }
+
+    /** Takes what was read or known; false when its bytes have been counted already. */
+    synchronized boolean offer(FileContent found) {
+        boolean first = !counted;
+        counted = true;
+        content = found;
+        return first;
+    }
+
+    /** What is known; else null, and {@code task} either waits or has become the reader. */
+    synchronized @Nullable FileContent claim(FileReadTask task, Runnable waits) {
+        if (content == null && claimed) {
+            waiting.add(task);
+            waits.run();
+        }
+        claimed = true;
+        return content;
+    }
+
+    /** Ends a claim; the tasks that waited for it. */
+    synchronized List<FileReadTask> release() {
+        claimed = false;
+        List<FileReadTask> released = List.copyOf(waiting);
+        waiting.clear();
+        return released;
+    }
+}

@@ -1,0 +1,91 @@
+package io.holdfast.agent.files;
+
+import io.holdfast.agent.piece.JobMonitor;
+import io.holdfast.chunk.FileAttributes;
+import io.holdfast.common.LogSanitizer;
+import java.util.Map;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.atomic.AtomicBoolean;
+
+/**
+ * Decides who owns a restored file. A piece keeps name and number of each user and group, and another system may give
+ * the same name another number. The name wins; the job's log says so once for each name. Thread-safe.
+ *
+ * <p>The backup's number stays when the backup has no name, when this system lacks the name, and when the order says
+ * {@code numeric-owners}. It also stays when either number is 0: root keeps its files, and gets no setuid program of
+ * somebody else. Access control lists keep their numbers, because a piece has no names for those.
+ */
+final class OwnerMapper {
+    /** The piece may be a thief's: names that cost memory and a look-up are bounded in count and length. */
+    static final int MOST_NAMES = 20_000;
+
+    private static final int MOST_NAME_CHARS = 256;
+
+    private final boolean numeric;
+    private final JobMonitor monitor;
+    private final Map<Owner, Integer> numbers = new ConcurrentHashMap<>();
+    private final AtomicBoolean fullTold = new AtomicBoolean();
+
+    /** A user or a group, as the backup knew it. */
+    private record Owner(SystemAccounts accounts, String name, int number) {}
+
+    OwnerMapper(boolean numeric, JobMonitor monitor) {
+        this.numeric = numeric;
+        this.monitor = monitor;
+    }
+
+    /** The number of a file's user on this system. */
+    int uid(FileAttributes file) {
+        return goesByName(file.user(), file.uid())
+                ? number(new Owner(SystemAccounts.USERS, file.user(), file.uid()))
+                : file.uid();
+    }
+
+    /** The number of a file's group on this system. */
+    int gid(FileAttributes file) {
+        return goesByName(file.group(), file.gid())
+                ? number(new Owner(SystemAccounts.GROUPS, file.group(), file.gid()))
+                : file.gid();
+    }
+
+    private boolean goesByName(String name, int number) {
+        return !numeric
+                && number != 0
+                && !name.isEmpty()
+                && name.length() <= MOST_NAME_CHARS
+                && name.indexOf('\0') < 0;
+    }
+
+    private int number(Owner owner) {
+        Integer known = numbers.get(owner);
+        if (known != null) {
+            return known;
+        }
+        if (numbers.size() < MOST_NAMES) {
+            return numbers.computeIfAbsent(owner, this::lookUp);
+        }
+        if (fullTold.compareAndSet(false, true)) {
+            monitor.warn(
+                    "the piece names more than "
+                            + MOST_NAMES
+                            + " users and groups: the others keep the numbers of the backup."
+                            + " Restore folder by folder");
+        }
+        return owner.number();
+    }
+
+    private int lookUp(Owner owner) {
+        String who = owner.accounts().kind() + " " + LogSanitizer.of(owner.name());
+        String was = Integer.toUnsignedString(owner.number());
+        try {
+            int here = owner.accounts().number(owner.name()).orElse(owner.number());
+            if (here != 0 && here != owner.number()) {
+                monitor.say(who, "is " + Integer.toUnsignedString(here) + " here, and was " + was);
+                return here;
+            }
+        } catch (Posix.Failure e) {
+            monitor.warn(who + " cannot be looked up, and keeps number " + was + ": " + e.reason());
+        }
+        return owner.number();
+    }
+}

@@ -1,0 +1,79 @@
+package io.holdfast.agent.files;
+
+import io.holdfast.agent.MethodHost;
+import java.nio.charset.StandardCharsets;
+import java.time.Instant;
+import java.util.Optional;
+import java.util.UUID;
+import java.util.regex.Pattern;
+
+/**
+ * Cleans up the partial files, under temporary names, that a restore leaves when its agent is killed. The
+ * next restore into the folder removes them. It tells them from those of a restore that still runs by their time: that
+ * one has begun after this agent.
+ */
+final class PartialFileCleanup {
+    /** In one folder. A killed restore leaves a few; a thief's piece can have millions of such names. */
+    private static final int MOST_AT_ONCE = 10_000;
+
+    private static final String BEFORE = ".holdfast-";
+    private static final Pattern NAME =
+            Pattern.compile(
+                    Pattern.quote(BEFORE) + "[0-9a-f]{8}(-[0-9a-f]{4}){3}-[0-9a-f]{12}-\\d+");
+
+    /** Before any restore of this agent, or of its children. Linux says the start to a second, and a supervisor starts an agent at once. */
+    private static final Optional<Instant> BEGAN =
+            ProcessHandle.of(Long.getLong(MethodHost.AGENT_PID, ProcessHandle.current().pid()))
+                    .flatMap(agent -> agent.info().startInstant())
+                    .map(began -> began.plusSeconds(2));
+
+    private PartialFileCleanup() {}
+
+    /** Whether this is such a name. */
+    static boolean isOne(byte[] name) {
+        return name.length > BEFORE.length()
+                && name[0] == '.'
+                && NAME.matcher(new String(name, StandardCharsets.ISO_8859_1)).matches();
+    }
+
+    /** A name for something that is not whole yet. */
+    static byte[] name(UUID job, long number) {
+        return TargetFolders.utf8(BEFORE + job + "-" + number);
+    }
+
+    /**
+     * Removes them from a folder, as far as that is possible.
+     *
+     * @param folder its descriptor
+     */
+    static void remove(int folder, byte[] path) throws Posix.Failure {
+        if (BEGAN.isPresent()) {
+            remove(folder, path, BEGAN.get(), true);
+        }
+    }
+
+    /** @param deep whether folders are emptied; there is one in another at most */
+    static void remove(int folder, byte[] path, Instant before, boolean deep) throws Posix.Failure {
+        for (byte[] name : Posix.some(folder, path, MOST_AT_ONCE, PartialFileCleanup::isOne)) {
+            try {
+                FileScanner.Stat found = Posix.stat(folder, name);
+                if (found.uid() != Posix.user()
+                        || found.changed().seconds() >= before.getEpochSecond()) {
+                    continue;
+                }
+                boolean isFolder = (found.mode() & Posix.S_IFMT) == Posix.S_IFDIR;
+                if (isFolder && deep) {
+                    int inner = Posix.openat(folder, name, Posix.O_DIRECTORY | Posix.O_NOFOLLOW, 0);
+                    try {
+                        remove(inner, name, before, false);
+                    } finally {
+                        Posix.close(inner);
+                    }
+                }
+                Posix.unlinkat(folder, name, isFolder);
+            } catch (Posix.Failure e) {
+                // It stays, under a name that says whose it is.
+            }
+        }
+    }
+}

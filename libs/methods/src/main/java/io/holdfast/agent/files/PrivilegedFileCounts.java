@@ -1,0 +1,46 @@
+package io.holdfast.agent.files;
+
+import io.holdfast.chunk.ManifestEntry;
+
+/**
+ * Counts the restored files that give their user extra privileges. In a piece of a stolen client they
+ * would be the thief's way into the machine that restores it.
+ *
+ * @param programs files with set-uid, set-gid or capabilities
+ * @param devices block and character devices
+ */
+public record PrivilegedFileCounts(long programs, long devices) {
+    static final PrivilegedFileCounts NONE = new PrivilegedFileCounts(0, 0);
+
+    static final int SET_UID_OR_GID = 06000;
+    static final String CAPABILITIES = "security.capability";
+
+    /** These, and {@code entry} if it is such a thing. */
+    PrivilegedFileCounts with(ManifestEntry entry) {
+        return switch (entry.type()) {
+            case FILE ->
+                    givesRights(entry) ? new PrivilegedFileCounts(programs + 1, devices) : this;
+            case CHARACTER_DEVICE, BLOCK_DEVICE -> new PrivilegedFileCounts(programs, devices + 1);
+            case DIRECTORY, SYMLINK, FIFO, SOCKET -> this;
+        };
+    }
+
+    private static boolean givesRights(ManifestEntry file) {
+        return (file.attributes().mode() & SET_UID_OR_GID) != 0
+                || file.attributes().xattrs().containsKey(CAPABILITIES);
+    }
+
+    /** What an operator is told of a piece that the client's own keys do not open; empty when there is nothing. */
+    String caution() {
+        if (equals(NONE)) {
+            return "";
+        }
+        return "The piece is another machine's, or a revoked client's, and brings "
+                + programs
+                + (programs == 1 ? " file" : " files")
+                + " with set-uid, set-gid or capabilities, and "
+                + devices
+                + (devices == 1 ? " device" : " devices")
+                + ": keep users out of the target unless you trust the piece";
+    }
+}

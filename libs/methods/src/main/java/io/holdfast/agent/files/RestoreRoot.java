@@ -1,0 +1,115 @@
+package io.holdfast.agent.files;
+
+import io.holdfast.agent.piece.JobFailed;
+import io.holdfast.agent.piece.PieceReader;
+import io.holdfast.chunk.ManifestEntry;
+import io.holdfast.common.PathEscaper;
+import io.holdfast.standard.CatalogRecord;
+import io.holdfast.standard.ClientResource;
+import io.holdfast.standard.Source;
+import java.io.IOException;
+import java.util.ArrayList;
+import java.util.List;
+
+/**
+ * The entry of a piece at which a restore begins, and the paths wanted below it.
+ *
+ * @param top stands for the target
+ */
+record RestoreRoot(ManifestEntry top, IncludeFilter include) {
+    /** @throws JobFailed when the piece does not have the place, or what is wanted lies elsewhere */
+    static RestoreRoot of(PieceReader piece, RestoreJob.Spec spec) throws IOException {
+        ManifestEntry root = piece.root();
+        if (root.type() == ManifestEntry.Type.SYMLINK) {
+            // In the place of the source, it would choose what the next backup reads.
+            throw new JobFailed(
+                    "The piece is one symlink, which no backup makes: its client may be stolen. Nothing was restored");
+        }
+        if (spec.from().isEmpty()) {
+            return new RestoreRoot(
+                    root,
+                    new IncludeFilter(spec.include(), piece, root).within(sources(piece, spec)));
+        }
+        List<ManifestEntry> steps = List.of();
+        for (byte[] path : PathEscaper.readings(spec.from())) {
+            steps = steps.isEmpty() ? piece.steps(root, path).orElse(List.of()) : steps;
+        }
+        if (steps.isEmpty()) {
+            throw notThere(piece.header().record(), spec.from());
+        }
+        ManifestEntry last = steps.getLast();
+        if (last.type() == ManifestEntry.Type.DIRECTORY) {
+            return new RestoreRoot(
+                    last, new IncludeFilter(below(spec), piece, last).within(sources(piece, spec)));
+        }
+        // A source that is one file: it keeps its name.
+        ManifestEntry folder = steps.size() == 1 ? root : steps.get(steps.size() - 2);
+        return new RestoreRoot(folder, new IncludeFilter(List.of(last.name())));
+    }
+
+    /**
+     * The piece's several sources, from where the restore begins; none where that is in one of them. The storage has held the
+     * piece to this list, and not its tree: a thief's backup of {@code /home} and {@code /srv} may have an {@code /etc}, too.
+     */
+    private static List<String> sources(PieceReader piece, RestoreJob.Spec spec) {
+        CatalogRecord record = piece.header().record();
+        String top = path(record, spec);
+        List<String> all = allSources(record);
+        if (all.stream().anyMatch(source -> ClientResource.isIn(top, source))) {
+            return List.of();
+        }
+        return all.stream()
+                .filter(source -> ClientResource.isIn(source, top))
+                .map(source -> relative(source, top))
+                .toList();
+    }
+
+    /** Where a restore begins, as a path on the piece's client. */
+    static String path(CatalogRecord record, RestoreJob.Spec spec) {
+        return normal(record.root() + "/" + spec.from());
+    }
+
+    /** None where it has one source alone. */
+    static List<String> allSources(CatalogRecord record) {
+        return record.optional()
+                .getOrDefault(CatalogRecord.SOURCES, "")
+                .lines()
+                .map(Source::path)
+                .toList();
+    }
+
+    static String relative(String path, String above) {
+        return path.substring(above.length()).replaceFirst("^/", "");
+    }
+
+    /** Without slashes that say nothing. */
+    static String normal(String path) {
+        return path.replaceAll("/+", "/").replaceFirst("(?<=.)/$", "");
+    }
+
+    private static List<String> below(RestoreJob.Spec spec) throws JobFailed {
+        List<String> below = new ArrayList<>();
+        for (String path : spec.include()) {
+            if (path.equals(spec.from())) {
+                return List.of();
+            }
+            if (!path.startsWith(spec.from() + "/")) {
+                throw new JobFailed(path + " is not in " + spec.from() + "; nothing was restored");
+            }
+            below.add(path.substring(spec.from().length() + 1));
+        }
+        return below;
+    }
+
+    private static JobFailed notThere(CatalogRecord piece, String path) {
+        String source = piece.root();
+        String named = piece.clientName() + ":" + source + (source.endsWith("/") ? "" : "/") + path;
+        return new JobFailed(
+                path
+                        + " is not in the piece; nothing was restored. See what is, with: holdfast ls "
+                        + piece.piece()
+                        + ", and which backups have it: holdfast versions '"
+                        + named.replace("'", "'\\''")
+                        + "'");
+    }
+}

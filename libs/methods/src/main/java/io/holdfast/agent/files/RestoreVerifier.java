@@ -1,0 +1,366 @@
+package io.holdfast.agent.files;
+
+import io.holdfast.agent.piece.JobMonitor;
+import io.holdfast.agent.piece.JobStorage;
+import io.holdfast.agent.piece.PieceKey;
+import io.holdfast.agent.piece.PieceReader;
+import io.holdfast.chunk.ChunkId;
+import io.holdfast.chunk.ChunkSealer;
+import io.holdfast.chunk.Chunker;
+import io.holdfast.chunk.ClientKeys;
+import io.holdfast.chunk.Frame;
+import io.holdfast.chunk.FrameDecoder;
+import io.holdfast.chunk.ManifestEntry;
+import io.holdfast.chunk.ManifestReader;
+import io.holdfast.chunk.Reference;
+import io.holdfast.chunk.StoreException;
+import java.io.IOException;
+import java.io.InputStream;
+import java.io.UncheckedIOException;
+import java.nio.file.Path;
+import java.util.ArrayDeque;
+import java.util.ArrayList;
+import java.util.Arrays;
+import java.util.Deque;
+import java.util.HashSet;
+import java.util.Iterator;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Set;
+import java.util.concurrent.CancellationException;
+import java.util.function.Consumer;
+
+/**
+ * Reads a restored tree back and compares it with its manifest: every name, type and size, and every
+ * file's content, cut and sealed anew. One thread; nothing is changed.
+ */
+public final class RestoreVerifier {
+    private static final String OTHER_CONTENT = "has other content than the piece";
+
+    /** What a {@link Part} takes in memory beside its path, and what all of them may. */
+    private static final int PART_BYTES = 256;
+
+    private static final int MOST_LATER_BYTES = 2 << 20;
+
+    /** Files with hard links that are remembered, in 50 bytes each. Any other is compared under each of its names. */
+    private static final int MOST_INODES = 500_000;
+
+    private static final byte[] HERE = {};
+
+    private final ClientKeys keys;
+    private final PieceKey key;
+    private final JobStorage storage;
+    private final JobMonitor monitor;
+    private final Consumer<String> problems;
+    private final Set<Integer> inodes = new HashSet<>();
+    private long chunks;
+
+    /**
+     * A check.
+     *
+     * @param problems told each difference, by path
+     */
+    public RestoreVerifier(
+            ClientKeys keys, JobStorage storage, JobMonitor monitor, Consumer<String> problems) {
+        this(keys, header -> header.open(keys), storage, monitor, problems);
+    }
+
+    /** Compares a piece that {@code key} opens, which may be another client's; each difference is an error in the job's log. */
+    public static void logDifferences(
+            ClientKeys keys,
+            PieceKey key,
+            ChunkId pieceHeader,
+            Path target,
+            JobStorage storage,
+            JobMonitor monitor)
+            throws IOException {
+        var _ =
+                new RestoreVerifier(
+                                keys,
+                                key,
+                                storage,
+                                monitor,
+                                what -> monitor.error(new byte[0], what))
+                        .run(pieceHeader, target);
+    }
+
+    private RestoreVerifier(
+            ClientKeys keys,
+            PieceKey key,
+            JobStorage storage,
+            JobMonitor monitor,
+            Consumer<String> problems) {
+        this.keys = keys;
+        this.key = key;
+        this.storage = storage;
+        this.monitor = monitor;
+        this.problems = problems;
+    }
+
+    /**
+     * Compares.
+     *
+     * @param target what {@link RestoreJob} restored the whole piece into
+     * @return chunks whose bytes are those of the manifest
+     * @throws CancellationException when the monitor was told to cancel
+     */
+    public long run(ChunkId pieceHeader, Path target) throws IOException {
+        byte[] path = PathBytes.of(target);
+        int fd = Posix.openat(Posix.AT_FDCWD, path, Posix.O_DIRECTORY, 0);
+        try (PieceReader piece =
+                        PieceReader.open(storage, key, pieceHeader, monitor::checkCancelled);
+                ChunkSealer sealer = new ChunkSealer(keys);
+                FolderHandles folders = new FolderHandles(fd)) {
+            Chunker chunker = new Chunker(piece.header().chunking(), InputStream.nullInputStream());
+            Tree tree = new Tree(piece, folders, path, chunker, sealer);
+            ManifestEntry top = piece.root();
+            if (top.type() == ManifestEntry.Type.DIRECTORY) {
+                tree.folder(top, HERE);
+            } else {
+                String source = piece.header().record().root();
+                tree.compare(top, HERE, TargetFolders.last(TargetFolders.utf8(source)));
+            }
+            tree.compareParts();
+            return chunks;
+        } catch (UncheckedIOException e) {
+            throw Objects.requireNonNull(e.getCause());
+        } finally {
+            Posix.close(fd);
+        }
+    }
+
+    private boolean wasCompared(int inode) {
+        return inodes.size() < MOST_INODES ? !inodes.add(inode) : inodes.contains(inode);
+    }
+
+    /** One comparison; paths are below the target. */
+    private final class Tree {
+        private final PieceReader piece;
+        private final FolderHandles folders;
+        private final byte[] target;
+        private final Chunker chunker;
+        private final ChunkSealer sealer;
+
+        /** Files that share a chunk, as those of a {@link SmallFileBundler}. Many chunks are fetched at once: each question for content waits. */
+        private final Map<Reference, List<Part>> later = new LinkedHashMap<>();
+
+        private long laterBytes;
+
+        Tree(
+                PieceReader piece,
+                FolderHandles folders,
+                byte[] target,
+                Chunker chunker,
+                ChunkSealer sealer) {
+            this.piece = piece;
+            this.folders = folders;
+            this.target = target;
+            this.chunker = chunker;
+            this.sealer = sealer;
+        }
+
+        private void problem(byte[] path, String what) {
+            byte[] whole = path.length == 0 ? target : PathBytes.join(target, path);
+            problems.accept(PathBytes.text(whole) + " " + what);
+        }
+
+        /** A folder that is being compared. */
+        private static final class Open {
+            final byte[] path;
+            final ManifestReader.EntryIterator children;
+            final long heldAbove;
+            final long found;
+            long expected;
+
+            Open(byte[] path, ManifestReader.EntryIterator children, long heldAbove, long found) {
+                this.path = path;
+                this.children = children;
+                this.heldAbove = heldAbove;
+                this.found = found;
+            }
+        }
+
+        /** With a stack of its own: a restore makes more levels than a thread's has room for. */
+        void folder(ManifestEntry top, byte[] path) throws IOException {
+            Deque<Open> open = new ArrayDeque<>();
+            enter(top, path, 0, open);
+            while (!open.isEmpty()) {
+                Open at = open.getFirst();
+                if (!at.children.hasNext()) {
+                    open.pop();
+                    if (at.found != at.expected) {
+                        problem(
+                                at.path,
+                                "holds " + at.found + " entries, the piece " + at.expected);
+                    }
+                    continue;
+                }
+                ManifestEntry child = at.children.next();
+                if (isSpecial(child) && !exists(at.path, child.name())) {
+                    continue; // the restore has told why a device is not made
+                }
+                at.expected++;
+                if (child.type() == ManifestEntry.Type.DIRECTORY) {
+                    long held =
+                            at.heldAbove + at.path.length + at.children.memory() + child.memory();
+                    enter(child, PathBytes.join(at.path, child.name()), held, open);
+                } else {
+                    compare(child, at.path, child.name());
+                }
+            }
+        }
+
+        /** @param heldAbove bytes of memory that the folders above it take */
+        private void enter(ManifestEntry entry, byte[] path, long heldAbove, Deque<Open> open)
+                throws IOException {
+            monitor.checkCancelled();
+            if (heldAbove > ListJob.MAX_HELD_BYTES) {
+                problem(path, "is not compared: the folders above it take too much memory");
+                return;
+            }
+            try {
+                long found = Posix.count(folders.open(path), path);
+                open.push(new Open(path, piece.iterator(entry), heldAbove, found));
+            } catch (Posix.Failure e) {
+                problem(path, "is not a folder");
+            }
+        }
+
+        private boolean exists(byte[] folder, byte[] name) throws Posix.Failure {
+            try {
+                Posix.stat(folders.open(folder), name);
+                return true;
+            } catch (Posix.Failure e) {
+                if (e.isGone()) {
+                    return false;
+                }
+                throw e;
+            }
+        }
+
+        void compare(ManifestEntry entry, byte[] folder, byte[] name) throws IOException {
+            byte[] path = PathBytes.join(folder, name);
+            if (!exists(folder, name)) {
+                problem(path, "was not restored");
+                return;
+            }
+            int at = folders.open(folder);
+            FileScanner.Stat stat = Posix.stat(at, name);
+            if (stat.type() != entry.type()) {
+                problem(path, "is a " + stat.type() + ", not a " + entry.type());
+                return;
+            }
+            if (entry.type() == ManifestEntry.Type.SYMLINK
+                    && !Arrays.equals(Posix.readlinkat(at, name), entry.linkTarget())) {
+                problem(path, "leads elsewhere");
+            }
+            if (entry.type() != ManifestEntry.Type.FILE
+                    || entry.hardlink() != 0 && wasCompared(entry.hardlink())) {
+                return;
+            }
+            if (stat.size() != entry.size()) {
+                problem(path, "is not a file of " + entry.size() + " bytes");
+                return;
+            }
+            try (OpenFile file = OpenFile.open(at, name)) {
+                if (!sameContent(entry, file, path)) {
+                    problem(path, OTHER_CONTENT);
+                }
+            }
+        }
+
+        /** @return true also where it is compared {@link #later} */
+        private boolean sameContent(ManifestEntry entry, OpenFile file, byte[] path)
+                throws IOException {
+            if (entry.dataBytes() == 0) {
+                return entry.content().isEmpty();
+            }
+            chunker.reset(file.data(entry.holes()));
+            Iterator<Reference> expected = entry.content().iterator();
+            while (chunker.next()) {
+                monitor.checkCancelled();
+                if (!expected.hasNext()) {
+                    return false;
+                }
+                Reference wanted = expected.next();
+                if (!sealer.data(chunker.buffer(), chunker.offset(), chunker.length())
+                        .reference()
+                        .equals(wanted)) {
+                    if (entry.content().size() == 1) {
+                        compareLater(entry, file, path);
+                        return true;
+                    }
+                    // Another version of zstd may have sealed it: then only the bytes tell.
+                    byte[] plain = piece.chunk(wanted);
+                    if (!Arrays.equals(
+                            plain,
+                            0,
+                            plain.length,
+                            chunker.buffer(),
+                            chunker.offset(),
+                            chunker.offset() + chunker.length())) {
+                        return false;
+                    }
+                }
+                chunks++;
+            }
+            return !expected.hasNext();
+        }
+
+        private void compareLater(ManifestEntry entry, OpenFile file, byte[] path)
+                throws IOException {
+            byte[] bytes = file.data(entry.holes()).readNBytes(Frame.MAX_PLAIN_BYTES + 1);
+            later.computeIfAbsent(entry.content().getFirst(), _ -> new ArrayList<>())
+                    .add(new Part(path, entry.offset(), bytes.length, Frame.id(bytes)));
+            laterBytes += PART_BYTES + path.length;
+            if (laterBytes > MOST_LATER_BYTES) {
+                compareParts();
+            }
+        }
+
+        void compareParts() throws IOException {
+            if (later.isEmpty()) {
+                return;
+            }
+            Iterator<Reference> each = List.copyOf(later.keySet()).iterator();
+            try (FrameDecoder decoder = new FrameDecoder()) {
+                storage.read(
+                        later.keySet().stream().map(Reference::id).toList(),
+                        (_, frame) -> {
+                            monitor.checkCancelled();
+                            Reference chunk = each.next();
+                            byte[] plain = decoder.data(chunk, frame);
+                            for (Part part : Objects.requireNonNull(later.remove(chunk))) {
+                                if (part.isIn(plain)) {
+                                    chunks++;
+                                } else {
+                                    problem(part.path(), OTHER_CONTENT);
+                                }
+                            }
+                        });
+            }
+            if (each.hasNext()) {
+                throw new StoreException.Missing(
+                        "the storage answered no chunk " + each.next().id());
+            }
+            laterBytes = 0;
+        }
+    }
+
+    /** A restored file that is to be a part of a chunk. */
+    @SuppressWarnings("ArrayRecordComponent") // paths are bytes
+    private record Part(byte[] path, int offset, int length, ChunkId hash) {
+        boolean isIn(byte[] chunk) {
+            return length <= chunk.length - offset && Frame.id(chunk, offset, length).equals(hash);
+        }
+    }
+
+    private static boolean isSpecial(ManifestEntry entry) {
+        return switch (entry.type()) {
+            case FILE, DIRECTORY, SYMLINK -> false;
+            case FIFO, SOCKET, CHARACTER_DEVICE, BLOCK_DEVICE -> true;
+        };
+    }
+}

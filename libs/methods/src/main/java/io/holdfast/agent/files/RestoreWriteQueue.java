@@ -1,0 +1,138 @@
+package io.holdfast.agent.files;
+
+import io.holdfast.agent.piece.JobThreads;
+import java.io.IOException;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.concurrent.ArrayBlockingQueue;
+import java.util.concurrent.BlockingQueue;
+import java.util.concurrent.CancellationException;
+import java.util.concurrent.TimeUnit;
+import java.util.function.Supplier;
+
+/**
+ * Gathers the files of a restore into batches, and hands these to threads that each run a {@link FileContentWriter}. Only
+ * a few batches wait, so the walk cannot run far ahead. Only the walking thread calls the queue.
+ */
+final class RestoreWriteQueue {
+    private static final int BATCH_CHUNKS = 256;
+    private static final long BATCH_BYTES = 16L << 20;
+
+    /** Attributes and holes of the files of a batch; without any, a file has one. */
+    private static final int BATCH_KILOBYTES = 1024;
+
+    private static final int BATCHES_AHEAD = 4;
+
+    private final RestoreState state;
+    private final Supplier<FileContentWriter> writers;
+    private final BlockingQueue<Batch> batches = new ArrayBlockingQueue<>(BATCHES_AHEAD);
+    private final List<Thread> threads = new ArrayList<>();
+    private List<FileRestoreTask> gathered = new ArrayList<>();
+    private int gatheredChunks;
+    private long gatheredBytes;
+    private int gatheredKilobytes;
+
+    /** Files for one worker; compared by identity. */
+    private static final class Batch {
+        static final Batch END = new Batch(List.of());
+
+        private final List<FileRestoreTask> files;
+
+        Batch(List<FileRestoreTask> files) {
+            this.files = files;
+        }
+
+        List<FileRestoreTask> files() {
+            return files;
+        }
+    }
+
+    /** @param writers makes a writer for the thread that asks */
+    RestoreWriteQueue(RestoreState state, Supplier<FileContentWriter> writers) {
+        this.state = state;
+        this.writers = writers;
+    }
+
+    /** Starts the threads; may be called again after {@link #endWorkers}. */
+    void startWorkers() {
+        for (int i = 0; i < Math.max(1, state.spec().workers()); i++) {
+            threads.add(
+                    Thread.ofPlatform()
+                            .name("restore-" + state.spec().job() + "-" + i)
+                            .daemon()
+                            .start(this::work));
+        }
+    }
+
+    /** Waits until all batches that were handed over are written, and throws the first failure of the restore. */
+    void endWorkers() throws IOException {
+        for (int i = 0; i < threads.size(); i++) {
+            offer(Batch.END);
+        }
+        threads.forEach(JobThreads::join);
+        threads.clear();
+        state.throwFailure();
+    }
+
+    /** Adds a file to the next batch. */
+    void gather(FileRestoreTask file) {
+        int chunks = file.entry().content().size();
+        if (!gathered.isEmpty()
+                && (gatheredChunks + chunks > BATCH_CHUNKS
+                        || gatheredBytes + file.entry().dataBytes() > BATCH_BYTES
+                        || gatheredKilobytes > BATCH_KILOBYTES)) {
+            hand();
+        }
+        gathered.add(file);
+        gatheredChunks += chunks;
+        gatheredBytes += file.entry().dataBytes();
+        gatheredKilobytes += RestoreJob.kilobytes(file.entry());
+        if (!state.hasWritten() || gathered.size() >= BATCH_CHUNKS) {
+            hand(); // the first bytes soon; many empty files not too many
+        }
+    }
+
+    /** Hands the gathered files to the threads; waits while these are behind. */
+    void hand() {
+        if (!gathered.isEmpty()) {
+            offer(new Batch(gathered));
+            gathered = new ArrayList<>();
+            gatheredChunks = 0;
+            gatheredBytes = 0;
+            gatheredKilobytes = 0;
+        }
+    }
+
+    private void offer(Batch batch) {
+        try {
+            while (!batches.offer(batch, 100, TimeUnit.MILLISECONDS)) {
+                if (state.hasFailed()) {
+                    return;
+                }
+                if (state.monitor().isCancelled()) {
+                    state.fail(new CancellationException("cancelled"));
+                    return;
+                }
+            }
+        } catch (InterruptedException e) {
+            state.fail(new CancellationException("interrupted"));
+            Thread.currentThread().interrupt();
+        }
+    }
+
+    private void work() {
+        try (FileContentWriter writer = writers.get()) {
+            while (!state.hasFailed()) {
+                Batch batch = batches.poll(100, TimeUnit.MILLISECONDS);
+                if (batch == Batch.END) {
+                    return;
+                }
+                if (batch != null) {
+                    writer.batch(batch.files());
+                }
+            }
+        } catch (Throwable e) {
+            state.fail(e);
+        }
+    }
+}

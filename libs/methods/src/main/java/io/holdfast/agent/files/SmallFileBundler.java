@@ -1,0 +1,86 @@
+package io.holdfast.agent.files;
+
+import io.holdfast.chunk.ChunkId;
+import io.holdfast.chunk.ManifestWriter;
+import java.util.ArrayList;
+import java.util.List;
+
+/**
+ * Gathers neighbouring tiny files of one folder, which then share a chunk: a frame costs more than such a file does, in
+ * bytes, in time and in every store's index. The names themselves say where a bundle ends, so a new file changes one
+ * bundle, and equal folders give equal chunks. Not thread-safe.
+ *
+ * <p>A bundle is kept or read as a whole. So a piece never holds the bytes of a file that was deleted before it, and an
+ * incremental backup names the same chunks as a full one. Its files have one owner: how well a chunk compresses would tell
+ * somebody of a secret beside a file that he can write.
+ */
+public final class SmallFileBundler {
+    /** A larger file has chunks of its own. */
+    static final int FILE_BYTES = 1024;
+
+    static final int MOST_FILES = 32;
+    private static final int USUAL_FILES = 16;
+
+    private final List<FileReadTask> files = new ArrayList<>();
+
+    SmallFileBundler() {}
+
+    /**
+     * Where in a bundle's chunk a file is.
+     *
+     * @param total plain bytes of the chunk
+     */
+    public record Place(int offset, int total) {
+        /** Of a file that is in no bundle. */
+        public static final Place NONE = new Place(0, 0);
+    }
+
+    /** Whether a file belongs into a bundle. One with several names does not: any folder may be the first to read it. */
+    static boolean takes(FileScanner.Stat file) {
+        return file.size() > 0 && file.size() <= FILE_BYTES && file.links() <= 1;
+    }
+
+    /** Whether the bundle ends before this file, which is the next by name that a bundle {@link #takes}. */
+    boolean endsBefore(FileReadTask next) {
+        return !files.isEmpty()
+                && (files.size() == MOST_FILES
+                        || next.stat().uid() != files.getFirst().stat().uid()
+                        || (ManifestWriter.hash(next.name()) >>> 16) % USUAL_FILES == 0);
+    }
+
+    void add(FileReadTask file) {
+        files.add(file);
+    }
+
+    /** Ends the bundle, and begins the next. @return its files; perhaps none */
+    List<FileReadTask> end() {
+        List<FileReadTask> ended = List.copyOf(files);
+        files.clear();
+        return ended;
+    }
+
+    /** Whether these files, in this order, are all that their chunks hold: a whole bundle, or one file that is in none. */
+    static boolean isWhole(List<FileCache.Known> files) {
+        FileCache.Known first = files.getFirst();
+        if (first.place().total() == 0) {
+            return files.size() == 1;
+        }
+        int offset = 0;
+        for (FileCache.Known file : files) {
+            // A cache of an earlier release has no digests: such a bundle is read once more.
+            if (file.digest() == 0
+                    || file.place().offset() != offset
+                    || file.place().total() != first.place().total()
+                    || file.content().size() != 1
+                    || !chunk(file).equals(chunk(first))) {
+                return false;
+            }
+            offset += (int) file.size();
+        }
+        return offset == first.place().total();
+    }
+
+    private static ChunkId chunk(FileCache.Known file) {
+        return file.content().get(0).reference().id();
+    }
+}

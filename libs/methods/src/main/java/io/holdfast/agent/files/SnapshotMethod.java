@@ -1,0 +1,114 @@
+package io.holdfast.agent.files;
+
+import io.holdfast.agent.method.Method;
+import io.holdfast.agent.method.Parameters;
+import io.holdfast.agent.piece.JobMonitor;
+import io.holdfast.agent.piece.JobStorage;
+import io.holdfast.agent.proto.v1.Outcome;
+import io.holdfast.chunk.ClientKeys;
+import io.holdfast.transport.wire.RpcErrors;
+import java.io.IOException;
+import java.nio.file.Path;
+import java.time.InstantSource;
+import java.util.List;
+import java.util.Objects;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The method {@code READ:snap}: files and folders as they were at one moment, read from snapshots of btrfs. Its piece is
+ * like one of the {@link FilesMethod}, which also restores it, and the two share what they know of unchanged files.
+ */
+public final class SnapshotMethod implements Method {
+    private final FilesMethod files;
+    private final SnapshotManager snapshots;
+    private final InstantSource clock;
+
+    /**
+     * The method of one agent. Removes the snapshots that the agent had when it was killed.
+     *
+     * @param notes a folder of its own, which need not exist
+     */
+    public SnapshotMethod(FilesMethod files, Path notes, InstantSource clock) throws IOException {
+        this.files = files;
+        this.snapshots = new SnapshotManager(notes);
+        this.clock = clock;
+        snapshots.removeLeftovers();
+    }
+
+    @Override
+    public String name() {
+        return "snap";
+    }
+
+    @Override
+    public String version() {
+        return files.version();
+    }
+
+    @Override
+    public Parameters sourceParameters() {
+        return files.sourceParameters();
+    }
+
+    @Override
+    public Parameters targetParameters() {
+        return new Parameters(List.of(), List.of());
+    }
+
+    @Override
+    public Transfer source(Backup backup) {
+        return new Reading(files.spec(backup), backup.keys());
+    }
+
+    @Override
+    public Transfer target(Restore restore) {
+        throw RpcErrors.refused(
+                "Refused output " + restore.output() + ": nothing is restored into a snapshot",
+                "Leave out 'snap'");
+    }
+
+    /** One backup. */
+    private final class Reading implements FromSnapshot {
+        private final BackupJob.Spec spec;
+        private final ClientKeys keys;
+        private @Nullable Taken taken;
+
+        /** @param clock stands at the time before the first snapshot */
+        private record Taken(Path source, SnapshotView moment, InstantSource clock) {}
+
+        Reading(BackupJob.Spec spec, ClientKeys keys) {
+            this.spec = spec;
+            this.keys = keys;
+        }
+
+        @Override
+        public void take(JobMonitor monitor) throws IOException {
+            snapshots.removeLeftovers();
+            // A file that was written just before may be written again with the same time stamp.
+            InstantSource then = InstantSource.fixed(clock.instant());
+            Path source = BackupJob.source(spec, monitor);
+            taken =
+                    new Taken(
+                            source,
+                            SnapshotViewBuilder.take(spec, source, snapshots, monitor),
+                            then);
+        }
+
+        @Override
+        public Outcome.Builder run(JobStorage storage, JobMonitor monitor) throws IOException {
+            Taken from = Objects.requireNonNull(taken, "no snapshot was taken");
+            return FilesMethod.outcome(
+                    new BackupJob(spec, keys, storage, monitor, from.clock())
+                            .run(from.source(), from.moment()));
+        }
+
+        @Override
+        public void remove() throws IOException {
+            if (taken != null) {
+                taken.moment().close();
+                taken = null;
+            }
+            snapshots.remove(spec.job());
+        }
+    }
+}

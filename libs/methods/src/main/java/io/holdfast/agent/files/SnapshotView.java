@@ -1,0 +1,191 @@
+package io.holdfast.agent.files;
+
+import io.holdfast.agent.piece.JobMonitor;
+import java.io.IOException;
+import java.nio.ByteBuffer;
+import java.nio.file.FileSystemException;
+import java.nio.file.Path;
+import java.util.Arrays;
+import java.util.Map;
+import java.util.Set;
+import java.util.concurrent.ConcurrentHashMap;
+
+/**
+ * A point-in-time view of a source, assembled from snapshots. Thread-safe.
+ *
+ * <p>A snapshot holds one subvolume. Where another subvolume is nested, or a file system is mounted, it has a folder
+ * without that content. At such a <em>joint</em> a reader is led into another snapshot, or else into the live tree. All
+ * paths are those below the source, so neither the piece nor the job's log shows where the snapshots are.
+ */
+final class SnapshotView implements AutoCloseable {
+    /** No snapshots: everything is read as it is. */
+    static final SnapshotView NONE = new SnapshotView(-1, new byte[0]);
+
+    private static final byte[] TOP = {};
+    private static final byte[] DOT = {'.'};
+    private static final int FOLDER = Posix.O_DIRECTORY | Posix.O_NOFOLLOW;
+
+    private final int live;
+    private final byte[] file;
+    private final Map<ByteBuffer, Joint> joints = new ConcurrentHashMap<>();
+
+    /** For the device number of each snapshot, that of its subvolume. */
+    private final Map<Long, Long> origins = new ConcurrentHashMap<>();
+
+    private final Set<Long> readOnly = ConcurrentHashMap.newKeySet();
+
+    private sealed interface Joint {}
+
+    /**
+     * Goes on in a snapshot.
+     *
+     * @param folder open
+     * @param mounted whether the live folder is a mount point
+     */
+    private record Held(int folder, boolean mounted) implements Joint {}
+
+    /** Goes on in the live tree. */
+    private record Live(String why) implements Joint {}
+
+    /**
+     * A moment without joints yet.
+     *
+     * @param live the open source, or the folder of the one file that is the source; it is closed with this
+     * @param file the name of that file; else empty
+     */
+    SnapshotView(int live, byte[] file) {
+        this.live = live;
+        this.file = file;
+    }
+
+    /** Leads a path to an open folder of a snapshot, which is closed with this. */
+    void hold(byte[] path, FileScanner.Stat liveFolder, int folder) throws Posix.Failure {
+        joints.put(ByteBuffer.wrap(path), new Held(folder, liveFolder.mountRoot()));
+        origins.put(Posix.fstat(folder, path).device(), liveFolder.device());
+    }
+
+    /** Leads a path into the live tree, and notes why it has no snapshot. */
+    void leave(byte[] path, String why) {
+        joints.put(ByteBuffer.wrap(path), new Live(why));
+    }
+
+    /** Leads a path into a live subvolume that nobody can change. */
+    void trust(byte[] path, FileScanner.Stat liveFolder) {
+        leave(path, "");
+        readOnly.add(liveFolder.device());
+    }
+
+    /** Whether what is on this live device is read as it was at the moment. */
+    boolean holds(long device) {
+        return origins.containsValue(device) || readOnly.contains(device);
+    }
+
+    /** The path by which a reader opens the source. */
+    byte[] pathOf(Path source) {
+        return joints.get(ByteBuffer.wrap(TOP)) instanceof Held held
+                ? Posix.below(held.folder(), file)
+                : PathBytes.of(source);
+    }
+
+    /** Opens {@link #pathOf} the source, or the folder that it is in. */
+    int open(byte[] folder, int flags) throws Posix.Failure {
+        return joints.get(ByteBuffer.wrap(TOP)) instanceof Held
+                ? Posix.openat(Posix.AT_FDCWD, folder, flags, 0)
+                : SymlinkPolicy.openReal(folder, flags);
+    }
+
+    /** Whether the folder at this path is not the one that its parent has under its name. */
+    boolean isJoint(byte[] path) {
+        return !joints.isEmpty() && joints.containsKey(ByteBuffer.wrap(path));
+    }
+
+    /**
+     * Opens a folder in its open parent; the caller closes it.
+     *
+     * @param path begins with the folder's path, which has {@code length} bytes
+     */
+    int open(int parent, byte[] name, byte[] path, int length) throws Posix.Failure {
+        return switch (joints.isEmpty() ? null : joints.get(ByteBuffer.wrap(path, 0, length))) {
+            case null -> Posix.openat(parent, name, FOLDER, 0);
+            case Held held -> Posix.openat(held.folder(), DOT, FOLDER, 0);
+            case Live _ -> openLive(Arrays.copyOf(path, length));
+        };
+    }
+
+    /** Opens a folder of the live tree, through no symlink; the caller closes it. */
+    int openLive(byte[] path) throws Posix.Failure {
+        try (FolderHandles folders = new FolderHandles(live)) {
+            return Posix.openat(folders.open(TargetFolders.parent(path)), name(path), FOLDER, 0);
+        }
+    }
+
+    /** Looks at something in the live tree, through no symlink. */
+    FileScanner.Stat statLive(byte[] path) throws Posix.Failure {
+        try (FolderHandles folders = new FolderHandles(live)) {
+            return Posix.stat(folders.open(TargetFolders.parent(path)), name(path));
+        }
+    }
+
+    private static byte[] name(byte[] path) {
+        return path.length == 0 ? DOT : TargetFolders.last(path);
+    }
+
+    /**
+     * What stands at a path.
+     *
+     * @param parent the folder that it is in
+     * @param found what that folder has under its name
+     */
+    FileScanner.Stat stat(byte[] path, FileScanner.Stat parent, FileScanner.Stat found)
+            throws IOException {
+        if (joints.isEmpty()) {
+            return found;
+        }
+        boolean inSnapshot = origins.containsKey(parent.device());
+        if (inSnapshot && found.inode() == BtrfsIoctls.STUB_INODE && !isJoint(path)) {
+            leave(path, "the agent did not find this subvolume when it took the snapshots");
+        }
+        try {
+            return switch (joints.get(ByteBuffer.wrap(path))) {
+                case null -> found;
+                case Held held -> Posix.fstat(held.folder(), path).mounted(held.mounted());
+                case Live _ when !inSnapshot -> found;
+                case Live _ when (found.mode() & Posix.S_IFMT) == Posix.S_IFDIR -> statLive(path);
+                case Live _ ->
+                        throw new FileSystemException(
+                                PathBytes.text(path),
+                                null,
+                                "a file is mounted here, which no snapshot holds");
+            };
+        } catch (Posix.Failure e) {
+            throw FileScanner.asOfTheJdk(e, path);
+        }
+    }
+
+    /** Warns when a reader comes to a file system or subvolume that has something in it, and does not hold still. */
+    void entered(SourceFolder folder, byte[] path, JobMonitor monitor) {
+        long device = folder.stat.device();
+        if (this == NONE
+                || origins.containsKey(device)
+                || readOnly.contains(device)
+                || folder.parent != null && folder.parent.stat.device() == device) {
+            return;
+        }
+        monitor.warning(
+                path,
+                "is read as it is now, without a snapshot: "
+                        + (joints.get(ByteBuffer.wrap(path)) instanceof Live(String why)
+                                ? why
+                                : "the agent did not find it when it took the snapshots"));
+    }
+
+    @Override
+    public void close() {
+        for (Joint joint : joints.values()) {
+            if (joint instanceof Held held) {
+                Posix.close(held.folder());
+            }
+        }
+        Posix.close(live);
+    }
+}

@@ -1,0 +1,272 @@
+package io.holdfast.agent.files;
+
+import io.holdfast.agent.piece.JobFailed;
+import io.holdfast.agent.piece.JobMonitor;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.LinkOption;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.Arrays;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.NavigableSet;
+import java.util.TreeSet;
+
+/**
+ * Makes the {@link SnapshotView} of a backup: finds the subvolumes and mounts that the backup will read, from the top down, and
+ * takes one snapshot of each subvolume. A source that gets none fails the job; what is below a source and gets none is
+ * read live, with a warning. Used once, by one thread.
+ */
+final class SnapshotViewBuilder {
+    /** Subvolumes and mounts that are looked at, besides the sources: any user can make subvolumes. */
+    static final int MOST = 500;
+
+    private static final byte[] TOP = {};
+
+    private final BackupJob.Spec spec;
+    private final SnapshotManager snapshots;
+    private final JobMonitor monitor;
+    private final FileScanner scanner;
+    private final IncludeFilter sources;
+    private final MountTable mounts;
+
+    /** The folder from which paths count, without symlinks. */
+    private final Path base;
+
+    private final List<byte[]> named;
+    private final SnapshotView view;
+    private final NavigableSet<byte[]> ahead = new TreeSet<>(Arrays::compareUnsigned);
+
+    /** The devices that the sources are on, each with one of its sources. */
+    private final Map<Long, byte[]> homes = new HashMap<>();
+
+    /** The open snapshot of each live device. */
+    private final Map<Long, Integer> taken = new HashMap<>();
+
+    private int looked;
+
+    private SnapshotViewBuilder(
+            BackupJob.Spec spec, Path source, SnapshotManager snapshots, JobMonitor monitor)
+            throws IOException {
+        this.spec = spec;
+        this.snapshots = snapshots;
+        this.monitor = monitor;
+        this.scanner = new FileScanner(spec.rules());
+        this.mounts = MountTable.read();
+        boolean oneFile = !Files.isDirectory(source, LinkOption.NOFOLLOW_LINKS);
+        this.base = oneFile ? source.resolveSibling("") : source;
+        List<byte[]> several = spec.sources().stream().map(TargetFolders::utf8).toList();
+        byte[] file = oneFile ? PathBytes.name(source) : TOP;
+        this.named = oneFile || several.isEmpty() ? List.of(file) : several;
+        this.sources = new IncludeFilter(oneFile ? named : several);
+        this.view =
+                new SnapshotView(
+                        SymlinkPolicy.openReal(PathBytes.of(base), Posix.O_DIRECTORY), file);
+    }
+
+    /**
+     * Takes the snapshots. However this ends, the caller has {@code snapshots} remove them.
+     *
+     * @param source the real path of what is backed up
+     * @throws JobFailed when a source can have none
+     */
+    static SnapshotView take(
+            BackupJob.Spec spec, Path source, SnapshotManager snapshots, JobMonitor monitor)
+            throws IOException {
+        SnapshotViewBuilder taker = new SnapshotViewBuilder(spec, source, snapshots, monitor);
+        try {
+            taker.take();
+            return taker.view;
+        } catch (IOException | RuntimeException e) {
+            taker.view.close();
+            throw e;
+        } finally {
+            taker.taken.values().forEach(Posix::close);
+        }
+    }
+
+    private void take() throws IOException {
+        ahead.add(TOP);
+        for (byte[] source : named) {
+            findHome(source);
+        }
+        int from = PathBytes.of(base).length + (base.getParent() == null ? 0 : 1);
+        for (Path point : mounts.below(base)) {
+            byte[] whole = PathBytes.of(point);
+            byte[] path = Arrays.copyOfRange(whole, from, whole.length);
+            view.leave(path, notBtrfs(point));
+            ahead.add(path);
+        }
+        for (byte[] path = ahead.pollFirst(); path != null; path = ahead.pollFirst()) {
+            monitor.checkCancelled();
+            if (isRead(path) && isBtrfs(absolute(path))) {
+                look(path);
+            }
+        }
+        for (Map.Entry<Long, byte[]> home : homes.entrySet()) {
+            if (!view.holds(home.getKey())) {
+                throw refused(home.getValue(), "it was moved, or is no folder of a subvolume");
+            }
+        }
+        monitor.info(
+                TOP,
+                "is read from " + taken.size() + (taken.size() == 1 ? " snapshot" : " snapshots"));
+    }
+
+    /** Notes what a source is on, and the folders on the way to it: each may be a subvolume. */
+    private void findHome(byte[] source) throws IOException {
+        FileScanner.Stat stat;
+        try {
+            stat = view.statLive(source);
+        } catch (Posix.Failure e) {
+            if (e.isGone()) {
+                return; // the reader warns of it
+            }
+            throw refused(source, e.reason());
+        }
+        if (!isBtrfs(absolute(source))) {
+            throw refused(
+                    source,
+                    notBtrfs(absolute(source))
+                            + ". Move it to btrfs, or back it up without a snapshot");
+        }
+        if (stat.mountRoot() && (stat.mode() & Posix.S_IFMT) != Posix.S_IFDIR) {
+            throw refused(source, "it is a file that is mounted. Name its real path");
+        }
+        homes.put(stat.device(), source);
+        for (byte[] at = source; at.length > 0; at = TargetFolders.parent(at)) {
+            ahead.add(at);
+        }
+    }
+
+    private boolean isRead(byte[] path) {
+        if (path.length == 0 || sources.leadsTo(path)) {
+            return true;
+        }
+        for (byte[] at = path;
+                at.length > 0 && !sources.leadsTo(at);
+                at = TargetFolders.parent(at)) {
+            if (scanner.excluded(at, () -> true)) {
+                return false;
+            }
+        }
+        return sources.wants(path);
+    }
+
+    /** Makes a joint of a folder on btrfs, if a subvolume or a mount begins there. */
+    private void look(byte[] path) throws IOException {
+        if (path.length > 0 && !sources.leadsTo(path) && ++looked > MOST) {
+            view.leave(path, "the source has more than " + MOST + " subvolumes and mounts");
+            return;
+        }
+        int folder;
+        try {
+            folder = view.openLive(path);
+        } catch (Posix.Failure e) {
+            return; // no folder; or the reader says what is wrong with it
+        }
+        try {
+            FileScanner.Stat stat = Posix.fstat(folder, path);
+            if (path.length > 0 && stat.inode() != BtrfsIoctls.TOP_INODE && !stat.mountRoot()) {
+                return;
+            }
+            view.leave(path, "no source is on it");
+            byte[] source = homes.get(stat.device());
+            if (source == null && (spec.rules().oneFileSystem() || !sources.wants(path))) {
+                return;
+            }
+            try {
+                join(path, stat);
+            } catch (IOException e) {
+                String why =
+                        e instanceof Posix.Failure failure
+                                ? failure.reason()
+                                : String.valueOf(e.getMessage());
+                if (source != null && (sources.leadsTo(path) || path.length == 0)) {
+                    throw refused(source, why);
+                }
+                view.leave(path, why);
+            }
+            if (looked < MOST) {
+                BtrfsIoctls.nested(folder, MOST)
+                        .forEach(below -> ahead.add(PathBytes.join(path, below)));
+            }
+        } finally {
+            Posix.close(folder);
+        }
+    }
+
+    /** Leads a path into the snapshot of its subvolume, whose top may be above it. */
+    private void join(byte[] path, FileScanner.Stat live) throws IOException {
+        Path mount = mounts.pointOf(absolute(path));
+        List<byte[]> steps = new ArrayList<>();
+        for (Path at = absolute(path); at != null && at.startsWith(mount); at = at.getParent()) {
+            int subvolume = Posix.openat(Posix.AT_FDCWD, PathBytes.of(at), Posix.O_DIRECTORY, 0);
+            try {
+                FileScanner.Stat top = Posix.fstat(subvolume, path);
+                if (top.inode() == BtrfsIoctls.TOP_INODE && top.device() == live.device()) {
+                    if (BtrfsIoctls.isReadOnly(subvolume)) {
+                        view.trust(path, live);
+                    } else {
+                        hold(path, live, snapshotOf(subvolume, top, mount), steps.reversed());
+                    }
+                    return;
+                }
+            } finally {
+                Posix.close(subvolume);
+            }
+            steps.add(at.getParent() == null ? TOP : PathBytes.name(at));
+        }
+        throw new IOException(
+                "only a part of its subvolume is mounted at "
+                        + mount
+                        + ". Name its path in a mount of the whole");
+    }
+
+    private int snapshotOf(int subvolume, FileScanner.Stat top, Path mount) throws IOException {
+        Integer snapshot = taken.get(top.device());
+        if (snapshot == null) {
+            snapshot = snapshots.take(spec.job(), subvolume, mount);
+            taken.put(top.device(), snapshot);
+        }
+        return snapshot;
+    }
+
+    private void hold(byte[] path, FileScanner.Stat live, int snapshot, List<byte[]> steps)
+            throws IOException {
+        try (FolderHandles folders = new FolderHandles(snapshot)) {
+            int found = folders.open(steps.stream().reduce(TOP, PathBytes::join));
+            if (Posix.fstat(found, path).inode() != live.inode()) {
+                throw new IOException(
+                        "it was moved while the snapshot was taken. Run the job again");
+            }
+            view.hold(path, live, Posix.openat(found, new byte[] {'.'}, Posix.O_DIRECTORY, 0));
+        }
+    }
+
+    private Path absolute(byte[] path) {
+        return base.resolve(PathBytes.relative(path));
+    }
+
+    private boolean isBtrfs(Path path) {
+        return mounts.typeOf(path).equals("btrfs");
+    }
+
+    private String notBtrfs(Path path) {
+        return isBtrfs(path)
+                ? "it cannot be opened"
+                : "it is on "
+                        + mounts.typeOf(path)
+                        + ", and this agent takes snapshots of btrfs alone";
+    }
+
+    private JobFailed refused(byte[] source, String why) {
+        return new JobFailed(
+                "No snapshot can be taken of "
+                        + absolute(source)
+                        + ", so nothing was backed up: "
+                        + why);
+    }
+}

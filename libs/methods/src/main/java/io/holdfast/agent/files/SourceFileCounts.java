@@ -1,0 +1,58 @@
+package io.holdfast.agent.files;
+
+import java.util.List;
+import java.util.Set;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.atomic.LongAdder;
+import java.util.stream.IntStream;
+import java.util.stream.Stream;
+
+/** Counts the files that a backup has found in each of a client's sources. Thread-safe. */
+final class SourceFileCounts {
+    private final IncludeFilter sources;
+    private final List<LongAdder> files;
+    private final Set<Integer> empty = ConcurrentHashMap.newKeySet();
+    private final Set<Integer> withoutData = ConcurrentHashMap.newKeySet();
+
+    /** @param count of the sources; 0 for a backup of one whole folder */
+    SourceFileCounts(IncludeFilter sources, int count) {
+        this.sources = sources;
+        this.files = Stream.generate(LongAdder::new).limit(count).toList();
+    }
+
+    /** The number of the source that an entry of a folder is, or is in; -1 above them. */
+    int sourceOf(SourceFolder folder, byte[] name) {
+        return folder.source >= 0 || files.isEmpty()
+                ? folder.source
+                : sources.indexOf(PathBytes.join(folder.path(), name));
+    }
+
+    void file(SourceFolder folder, byte[] name) {
+        int source = sourceOf(folder, name);
+        if (source >= 0) {
+            files.get(source).increment();
+        }
+    }
+
+    /** The source with this path is an empty folder. */
+    void empty(byte[] path) {
+        empty.add(sources.indexOf(path));
+    }
+
+    /** The source with this path is a symlink, device, pipe or socket: its data is not in the backup. */
+    void withoutData(byte[] path) {
+        withoutData.add(sources.indexOf(path));
+    }
+
+    /** See {@link BackupJob.Result#sourceFiles}. */
+    List<Long> files() {
+        return IntStream.range(0, files.size()).mapToObj(this::filesOf).toList();
+    }
+
+    private long filesOf(int source) {
+        if (!sources.isFound(source) || withoutData.contains(source)) {
+            return -1;
+        }
+        return empty.contains(source) ? -2 : files.get(source).sum();
+    }
+}

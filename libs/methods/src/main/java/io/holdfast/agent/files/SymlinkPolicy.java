@@ -1,0 +1,141 @@
+package io.holdfast.agent.files;
+
+import com.google.common.primitives.Bytes;
+import io.holdfast.agent.files.FileScanner.Stat;
+import io.holdfast.agent.piece.JobFailed;
+import io.holdfast.chunk.ManifestEntry;
+import java.io.IOException;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.List;
+
+/**
+ * Decides which symlinks an agent follows on the way to a source or a target. A user who can put one there would choose what root
+ * reads or writes. He need not own it for that: he can move a link of root's, or a folder that holds one, wherever he may write.
+ */
+final class SymlinkPolicy {
+
+    private static final byte[] ROOT = {'/'};
+    private static final int STICKY = 01000;
+    private static final int OTHERS_WRITE = 0022;
+
+    /** How a folder on the way is opened. */
+    static final int STEP = Posix.O_DIRECTORY | Posix.O_NOFOLLOW | Posix.O_PATH;
+
+    private SymlinkPolicy() {}
+
+    /** Whether it is root's, or this process' own user's. */
+    static boolean isOurs(Stat file) {
+        return file.uid() == 0 || file.uid() == Posix.user();
+    }
+
+    /** Whether no other user can have put {@code entry} into {@code folder}. */
+    static boolean isGuarded(Stat folder, Stat entry) {
+        return isOurs(folder)
+                && ((folder.mode() & OTHERS_WRITE) == 0
+                        || (folder.mode() & STICKY) != 0 && isOurs(entry));
+    }
+
+    /** A symlink that another user may have put there, and its folder. */
+    private record UntrustedLink(Path link, Stat entry, Stat folder) {
+        boolean mayLeadTo(Stat end) {
+            boolean isHosts = isOurs(entry) && (folder.mode() & OTHERS_WRITE) == 0;
+            return !isOurs(end) && end.uid() == (isHosts ? folder : entry).uid();
+        }
+    }
+
+    /**
+     * The path of a source without any symlink. One that another user may have put on the way must lead to what is that user's
+     * own, as {@code current -> releases/5} does.
+     *
+     * @param named absolute
+     * @throws JobFailed when it leads anywhere else
+     */
+    static Path realSource(Path named, FileScanner scanner) throws IOException {
+        List<UntrustedLink> doubts = new ArrayList<>();
+        Path at = named.getRoot();
+        Path next = at;
+        try (SafePathResolver walk = new SafePathResolver(PathBytes.of(named))) {
+            while (!walk.names().isEmpty()) {
+                byte[] name = walk.names().pop();
+                next = child(at, name);
+                Stat entry = scanner.stat(walk.folder(), name);
+                boolean guarded = walk.isGuardedTo(entry);
+                if (entry.type() != ManifestEntry.Type.SYMLINK) {
+                    if (!walk.names().isEmpty()) {
+                        walk.enter(name);
+                    }
+                    at = next;
+                    continue;
+                }
+                if (at.startsWith(MountableVolume.MOUNTS)) {
+                    throw new JobFailed(
+                            "The source leads through the symlink "
+                                    + next.getFileName()
+                                    + " of its volume; nothing was backed up. Name the real folder");
+                }
+                if (walk.isEndless()) {
+                    throw new JobFailed(
+                            "Source "
+                                    + named
+                                    + " leads through symlinks without end; nothing was backed up");
+                }
+                if (!guarded || !isOurs(entry)) {
+                    doubts.add(new UntrustedLink(next, entry, walk.stat()));
+                }
+                if (walk.follow(name)) {
+                    at = named.getRoot();
+                }
+            }
+        } catch (Posix.Failure e) {
+            throw FileScanner.asOfTheJdk(e, PathBytes.of(next));
+        }
+        Stat end = stat(scanner, at);
+        for (UntrustedLink doubt : doubts) {
+            if (!doubt.mayLeadTo(end)) {
+                throw new JobFailed(
+                        "Source "
+                                + named
+                                + " leads through the symlink "
+                                + doubt.link()
+                                + ", which a user can change, to what is not that user's; nothing was backed up."
+                                + " If that is meant, name the real folder as the client's source");
+            }
+        }
+        return at;
+    }
+
+    /** By the path itself: where a folder is moved during a walk, {@code ..} leads the walk elsewhere. */
+    private static Stat stat(FileScanner scanner, Path real) throws IOException {
+        Path above = real.getParent();
+        try {
+            int folder = openReal(above == null ? ROOT : PathBytes.of(above), STEP);
+            try {
+                return scanner.stat(folder, above == null ? ROOT : PathBytes.name(real));
+            } finally {
+                Posix.close(folder);
+            }
+        } catch (Posix.Failure e) {
+            throw FileScanner.asOfTheJdk(e, PathBytes.of(real));
+        }
+    }
+
+    private static Path child(Path folder, byte[] name) {
+        return PathBytes.path(Bytes.concat(PathBytes.of(folder), ROOT, name)).normalize();
+    }
+
+    /**
+     * Opens a folder by a path that had no symlink, and fails where it has one by now.
+     *
+     * @param real absolute
+     * @return its descriptor; the caller closes it
+     */
+    static int openReal(byte[] real, int flags) throws Posix.Failure {
+        try (SafePathResolver walk = new SafePathResolver(real)) {
+            for (byte[] name : walk.names()) {
+                walk.enter(name);
+            }
+            return walk.open(flags);
+        }
+    }
+}

@@ -1,0 +1,87 @@
+package io.holdfast.agent.files;
+
+import io.holdfast.agent.piece.JobFailed;
+import java.io.IOException;
+import java.util.ArrayDeque;
+import java.util.Deque;
+
+/**
+ * Records each step in resolving the path of a restore's target. Root's symlinks are followed,
+ * and one of them may come from an earlier restore of a thief's piece; so the operator is told the real place.
+ */
+final class TargetPathTrace {
+    private final Deque<String> names = new ArrayDeque<>();
+    private boolean linked;
+    private boolean made;
+
+    /**
+     * For a piece that may be a thief's: with a link from one restore, he would choose where the next one writes.
+     *
+     * @throws JobFailed when a symlink is on the way to the target
+     */
+    static void requireDirect(byte[] target) throws IOException {
+        TargetPathTrace route = new TargetPathTrace();
+        try {
+            Posix.close(TargetFolders.openTarget(target, false, route));
+        } catch (Posix.Failure e) {
+            // What is missing is made later, and what else is wrong told then.
+        }
+        if (route.linked) {
+            throw new JobFailed(
+                    route.detour()
+                            + "; nothing was restored. The piece is another machine's, or a revoked client's,"
+                            + " and such a one may have brought that link. If this place is meant, name it as the target");
+        }
+    }
+
+    /** Where a path leads that has no symlink on its way. */
+    static String direct(byte[] path) {
+        Deque<byte[]> steps = new ArrayDeque<>();
+        TargetFolders.addNames(steps, path);
+        TargetPathTrace route = new TargetPathTrace();
+        steps.forEach(route::enter);
+        return route.place();
+    }
+
+    private String place() {
+        return "/" + String.join("/", names);
+    }
+
+    /** Notes a step into a folder. */
+    void enter(byte[] name) {
+        String text = PathBytes.text(name);
+        if (text.equals("..")) {
+            names.pollLast();
+        } else if (!text.equals(".")) {
+            names.addLast(text);
+        }
+    }
+
+    /** Notes a symlink; the steps of an absolute one begin at the root. */
+    void follow(boolean absolute) {
+        linked = true;
+        if (absolute) {
+            names.clear();
+        }
+    }
+
+    /** Whether it has led into a {@link MountableVolume}. */
+    boolean isInVolume() {
+        return place().startsWith(MountableVolume.MOUNTS + "/");
+    }
+
+    /** Notes whether the folder of the newest step had to be made. */
+    void made(boolean missing) {
+        made = missing;
+    }
+
+    /** Whether the restore has made the target itself. */
+    boolean isNew() {
+        return made;
+    }
+
+    /** A sentence that names the real place; empty when no symlink was on the way. */
+    String detour() {
+        return linked ? "The target leads through a symlink, and is really '" + place() + "'" : "";
+    }
+}

@@ -1,0 +1,59 @@
+package io.holdfast.agent.files;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import java.util.List;
+import java.util.stream.IntStream;
+import org.junit.jupiter.api.Test;
+
+class HardLinkTrackerTest {
+    private final HardLinkTracker inodes = new HardLinkTracker(10);
+
+    @Test
+    void filesOfTwoFileSystemsWithEqualInodesKeepNumbersOfTheirOwn() {
+        List<Integer> first = numbers();
+
+        assertThat(first.stream().distinct()).hasSameSizeAs(first).allMatch(n -> n > 0);
+        assertThat(numbers()).isEqualTo(first);
+        assertThat(first.get(77)).isEqualTo(77);
+    }
+
+    private List<Integer> numbers() {
+        return IntStream.range(0, 200_000)
+                .mapToObj(i -> inodes.of(i / 100_000, i % 100_000).number)
+                .toList();
+    }
+
+    @Test
+    void largeContentIsForgottenSooner() {
+        HardLinkedFile large = inodes.of(1, 5);
+        inodes.weigh(large, 1 << 20);
+        assertThat(inodes.of(1, 5)).isSameAs(large);
+
+        var _ = inodes.of(1, 6);
+
+        assertThat(inodes.of(1, 5)).isNotSameAs(large);
+    }
+
+    @Test
+    void anOldFileIsReadAgainButCountedOnce() {
+        FileContent content =
+                new FileContent(
+                        null,
+                        0,
+                        true,
+                        1,
+                        List.of(),
+                        List.of(),
+                        SmallFileBundler.Place.NONE,
+                        0,
+                        true);
+        assertThat(inodes.of(1, 5).offer(content)).isTrue();
+        assertThat(inodes.of(1, 5).claim(null, () -> {})).isSameAs(content);
+
+        IntStream.range(100, 110).forEach(inode -> inodes.of(1, inode));
+
+        assertThat(inodes.of(1, 5).claim(null, () -> {})).isNull();
+        assertThat(inodes.of(1, 5).offer(content)).isFalse();
+    }
+}

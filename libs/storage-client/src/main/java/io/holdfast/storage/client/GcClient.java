@@ -1,0 +1,242 @@
+package io.holdfast.storage.client;
+
+import com.google.protobuf.ByteString;
+import io.grpc.Channel;
+import io.grpc.StatusRuntimeException;
+import io.holdfast.agent.proto.v1.CollectReply;
+import io.holdfast.agent.proto.v1.CollectedWork;
+import io.holdfast.agent.proto.v1.CollectorGrpc;
+import io.holdfast.agent.proto.v1.CollectorStatusReply;
+import io.holdfast.agent.proto.v1.CollectorStatusRequest;
+import io.holdfast.agent.proto.v1.EndJobsRequest;
+import io.holdfast.agent.proto.v1.EndedJob;
+import io.holdfast.agent.proto.v1.ExplainReply;
+import io.holdfast.agent.proto.v1.ExplainRequest;
+import io.holdfast.agent.proto.v1.GcOrder;
+import io.holdfast.agent.proto.v1.GcStanding;
+import io.holdfast.agent.proto.v1.MarkRequest;
+import io.holdfast.agent.proto.v1.RequestContext;
+import io.holdfast.agent.proto.v1.RevokedClient;
+import io.holdfast.agent.proto.v1.SweepRequest;
+import io.holdfast.agent.proto.v1.VerifyReply;
+import io.holdfast.agent.proto.v1.VerifyRequest;
+import io.holdfast.chunk.ChunkId;
+import io.holdfast.chunk.EndedJobs;
+import io.holdfast.chunk.gc.StoreVerifier;
+import io.holdfast.standard.FormatException;
+import io.holdfast.transport.wire.RemoteException;
+import io.holdfast.transport.wire.RpcErrors;
+import io.holdfast.transport.wire.WireCodec;
+import java.time.Duration;
+import java.util.Collection;
+import java.util.Iterator;
+import java.util.List;
+import java.util.Optional;
+import java.util.UUID;
+import java.util.concurrent.TimeUnit;
+import java.util.function.Consumer;
+import java.util.function.Supplier;
+
+/** The leader's client for a storage's garbage collector. Blocking; thread-safe. */
+public final class GcClient {
+
+    /** Pieces in one verification. */
+    public static final int MAX_VERIFIED = 1_000;
+
+    private static final Duration CALL = Duration.ofSeconds(30);
+    private static final Duration BRIEF = Duration.ofSeconds(5);
+    private static final Duration EXPLAIN = Duration.ofMinutes(30);
+
+    /** Of one explanation, all of which the leader has in memory: half a million pieces. */
+    private static final long MAX_EXPLAINED_BYTES = 64L << 20;
+
+    private final CollectorGrpc.CollectorBlockingStub stub;
+    private final Supplier<RequestContext> contexts;
+
+    /** A client over a channel of {@code GrpcTls}, which stays the caller's. */
+    public GcClient(Channel channel, Supplier<RequestContext> contexts) {
+        this.stub = CollectorGrpc.newBlockingStub(channel);
+        this.contexts = contexts;
+    }
+
+    /** How an order ended; empty while it is under way. */
+    public record Work(UUID run, String outcome, List<String> reasons, long frames, long bytes) {
+        /** Copies the list. */
+        public Work {
+            reasons = List.copyOf(reasons);
+        }
+
+        static Optional<Work> of(CollectedWork work) {
+            return work.getOutcome().isEmpty()
+                    ? Optional.empty()
+                    : Optional.of(
+                            new Work(
+                                    WireCodec.uuid(work.getRun(), "run id"),
+                                    work.getOutcome(),
+                                    work.getReasonsList(),
+                                    work.getFrames(),
+                                    work.getBytes()));
+        }
+    }
+
+    /** What the collector knows; bit i of {@code held} stands for {@code ids.get(i)}. */
+    public CollectorStatusReply status(List<ChunkId> ids) throws RemoteException {
+        CollectorStatusRequest request =
+                CollectorStatusRequest.newBuilder()
+                        .setContext(contexts.get())
+                        .setIds(WireCodec.bytes(ids))
+                        .build();
+        return call(() -> stub(CALL).collectorStatus(request));
+    }
+
+    /** The order of this id that ended last there. */
+    public static Optional<Work> last(CollectorStatusReply status) throws RemoteException {
+        return read(() -> Work.of(status.getLast()));
+    }
+
+    /** Ends what jobs that are over have open there. */
+    public void endJobs(Collection<UUID> jobs) throws RemoteException {
+        var _ = end(jobs, CALL);
+    }
+
+    /** The same of one job, with little patience. Answers the bytes that it has sent; empty from a storage too old to count them. */
+    public Optional<Long> endJob(UUID job) throws RemoteException {
+        return end(List.of(job), BRIEF).stream().findFirst();
+    }
+
+    private List<Long> end(Collection<UUID> jobs, Duration patience) throws RemoteException {
+        EndJobsRequest request =
+                EndJobsRequest.newBuilder()
+                        .setContext(contexts.get())
+                        .setJobs(WireCodec.uuids(jobs))
+                        .build();
+        return call(() -> stub(patience).endJobs(request)).getSentList();
+    }
+
+    /** The form on the wire. */
+    public static List<EndedJob> proto(EndedJobs ended) {
+        return ended.pieces().entrySet().stream()
+                .map(job ->
+                        EndedJob.newBuilder()
+                                .setJob(WireCodec.bytes(job.getKey()))
+                                .setPiece(
+                                        job.getValue()
+                                                .map(WireCodec::bytes)
+                                                .orElse(ByteString.EMPTY))
+                                .build())
+                .toList();
+    }
+
+    /** The form on the wire of {@link EndedJobs#revoked}. */
+    public static List<RevokedClient> revoked(EndedJobs ended) {
+        return ended.revoked().entrySet().stream()
+                .map(client ->
+                        RevokedClient.newBuilder()
+                                .setClient(WireCodec.bytes(client.getKey()))
+                                .setUntilSecond(client.getValue())
+                                .build())
+                .toList();
+    }
+
+    /** Orders a mark. @return how it ended; empty when it is under way */
+    public Optional<Work> mark(
+            UUID run, GcOrder order, Collection<ChunkId> expired, EndedJobs ended)
+            throws RemoteException {
+        MarkRequest request =
+                MarkRequest.newBuilder()
+                        .setContext(contexts.get())
+                        .setRun(WireCodec.bytes(run))
+                        .setOrder(order)
+                        .setExpired(WireCodec.bytes(List.copyOf(expired)))
+                        .addAllEnded(proto(ended))
+                        .addAllRevoked(revoked(ended))
+                        .build();
+        CollectReply reply = call(() -> stub(CALL).mark(request));
+        return read(() -> Work.of(reply.getWork()));
+    }
+
+    /** Orders a sweep. @return how it ended; empty when it is under way */
+    public Optional<Work> sweep(UUID run, GcOrder order, GcStanding standing)
+            throws RemoteException {
+        SweepRequest request =
+                SweepRequest.newBuilder()
+                        .setContext(contexts.get())
+                        .setRun(WireCodec.bytes(run))
+                        .setOrder(order)
+                        .setStanding(standing)
+                        .build();
+        CollectReply reply = call(() -> stub(CALL).sweep(request));
+        return read(() -> Work.of(reply.getWork()));
+    }
+
+    /**
+     * Has the storage read itself through, or says how far it is.
+     *
+     * @param pieces at most 1,000 PIECE frames; none: the whole store
+     * @param heals whether what is hurt is put back from the other site
+     */
+    public StoreVerifier.Progress verify(UUID run, List<ChunkId> pieces, boolean heals)
+            throws RemoteException {
+        VerifyRequest request =
+                VerifyRequest.newBuilder()
+                        .setContext(contexts.get())
+                        .setRun(WireCodec.bytes(run))
+                        .setPieces(WireCodec.bytes(pieces))
+                        .setHeals(heals)
+                        .build();
+        VerifyReply reply = call(() -> stub(CALL).verify(request));
+        return read(() ->
+                new StoreVerifier.Progress(
+                        reply.getEnded(),
+                        reply.getFrames(),
+                        reply.getBytes(),
+                        reply.getAllBytes(),
+                        reply.getFound(),
+                        reply.getLeft(),
+                        WireCodec.chunkIds(reply.getPieces(), MAX_VERIFIED),
+                        reply.getProblem()));
+    }
+
+    /** Asks why every byte stays or goes; the request's context is set here. */
+    public void explain(ExplainRequest.Builder request, Consumer<ExplainReply> lines)
+            throws RemoteException {
+        ExplainRequest built = request.setContext(contexts.get()).build();
+        try {
+            long bytes = 0;
+            for (Iterator<ExplainReply> told = stub(EXPLAIN).explain(built); told.hasNext(); ) {
+                ExplainReply line = told.next();
+                bytes += line.getSerializedSize();
+                if (bytes > MAX_EXPLAINED_BYTES) {
+                    throw new RemoteException.Unknown(
+                            "The storage explains itself without end: more than "
+                                    + MAX_EXPLAINED_BYTES
+                                    + " bytes",
+                            null);
+                }
+                lines.accept(line);
+            }
+        } catch (StatusRuntimeException e) {
+            throw RpcErrors.of(e);
+        }
+    }
+
+    private CollectorGrpc.CollectorBlockingStub stub(Duration deadline) {
+        return stub.withDeadlineAfter(deadline.toMillis(), TimeUnit.MILLISECONDS);
+    }
+
+    private static <T> T call(Supplier<T> call) throws RemoteException {
+        try {
+            return call.get();
+        } catch (StatusRuntimeException e) {
+            throw RpcErrors.of(e);
+        }
+    }
+
+    private static <T> T read(Supplier<T> reading) throws RemoteException {
+        try {
+            return reading.get();
+        } catch (FormatException e) {
+            throw new RemoteException.Unknown("The storage's answer is malformed", e);
+        }
+    }
+}

@@ -1,0 +1,103 @@
+package io.holdfast.storage.client;
+
+import io.grpc.Context;
+import io.holdfast.transport.wire.RemoteException;
+import io.holdfast.transport.wire.RpcErrors;
+import java.time.Duration;
+import java.util.Collection;
+import java.util.HashMap;
+import java.util.LinkedHashMap;
+import java.util.Map;
+import java.util.Objects;
+import java.util.concurrent.BlockingQueue;
+import java.util.concurrent.LinkedBlockingQueue;
+import java.util.concurrent.TimeUnit;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The responses of some pool members that were asked in parallel.
+ *
+ * @param given by node, in the order in which they were named
+ * @param failed the others
+ */
+public record PoolResponses<T>(Map<String, T> given, Map<String, RemoteException> failed) {
+    /** How much later than the first one a member may answer a question that takes no work. */
+    public static final Duration PROMPT = Duration.ofSeconds(10);
+
+    /** For who waits as long as each call does. */
+    public static final Duration PATIENT = Duration.ofDays(1);
+
+    /** A call to one member. */
+    public interface Call<T> {
+        /** Blocks. */
+        T ask(String node) throws RemoteException;
+    }
+
+    private record Outcome<T>(String node, @Nullable T answer, @Nullable RemoteException failure) {}
+
+    /**
+     * Asks, each in a thread of its own.
+     *
+     * @param patience after the first answer; calls that take longer are cut
+     */
+    public static <T> PoolResponses<T> of(
+            Collection<String> nodes, Duration patience, Call<T> question) throws RemoteException {
+        BlockingQueue<Outcome<T>> outcomes = new LinkedBlockingQueue<>();
+        Map<String, Outcome<T>> heard = new HashMap<>();
+        try (Context.CancellableContext calls = Context.current().withCancellation()) {
+            for (String node : nodes) {
+                Thread.ofVirtual()
+                        .name("ask-" + node)
+                        .start(
+                                calls.wrap(() -> {
+                                    outcomes.add(ask(node, question));
+                                }));
+            }
+            long until = System.nanoTime() + PATIENT.toNanos();
+            while (heard.size() < nodes.size()) {
+                Outcome<T> next = outcomes.poll(until - System.nanoTime(), TimeUnit.NANOSECONDS);
+                if (next == null) {
+                    break;
+                }
+                heard.put(next.node(), next);
+                long soon = System.nanoTime() + patience.toNanos();
+                until = next.failure() == null && soon - until < 0 ? soon : until;
+            }
+        } catch (InterruptedException e) {
+            Thread.currentThread().interrupt();
+            throw new RemoteException.Unknown("Interrupted while a pool was asked", e);
+        }
+        PoolResponses<T> answers =
+                new PoolResponses<>(new LinkedHashMap<>(), new LinkedHashMap<>());
+        for (String node : nodes) {
+            Outcome<T> one = heard.get(node);
+            if (one == null) {
+                answers.failed.put(
+                        node,
+                        new RemoteException.Unknown(
+                                "Storage " + node + " has not answered in time", null));
+            } else if (one.failure() != null) {
+                answers.failed.put(node, one.failure());
+            } else {
+                answers.given.put(node, Objects.requireNonNull(one.answer()));
+            }
+        }
+        return answers;
+    }
+
+    private static <T> Outcome<T> ask(String node, Call<T> question) {
+        try {
+            return new Outcome<>(node, question.ask(node), null);
+        } catch (RemoteException | RuntimeException | OutOfMemoryError e) {
+            return new Outcome<>(node, null, RpcErrors.of(e));
+        }
+    }
+
+    /** These answers. @throws RemoteException the first failure, where there is no answer at all */
+    PoolResponses<T> requireOne() throws RemoteException {
+        if (given.isEmpty()) {
+            throw failed.values().iterator().next();
+        }
+        return this;
+    }
+}

@@ -1,0 +1,86 @@
+package io.holdfast.storage.client;
+
+import io.holdfast.agent.proto.v1.OpenSessionRequest;
+import io.holdfast.agent.proto.v1.Ticket;
+import io.holdfast.chunk.ChunkId;
+import io.holdfast.transport.wire.RemoteException;
+import java.io.IOException;
+import java.util.BitSet;
+import java.util.List;
+import java.util.Optional;
+import java.util.UUID;
+
+/** The client interface to one storage ({@link StorageClient}, which documents each call) or to a pool ({@link PoolClient}). Thread-safe. */
+public interface StorageTarget {
+    /** Opens a session to replicate, as a node or a storage. */
+    default StorageSession replicate(UUID operation) throws RemoteException {
+        return openSession(
+                operation, "", OpenSessionRequest.Purpose.REPLICATE, Ticket.getDefaultInstance());
+    }
+
+    /** Opens a session for a job, as its agent. */
+    StorageSession openSession(
+            UUID job, String identifier, OpenSessionRequest.Purpose purpose, Ticket ticket)
+            throws RemoteException;
+
+    /** Names pieces that the client has backed up before, and answers which are there. */
+    BitSet know(StorageSession session, List<ChunkId> pieces) throws RemoteException;
+
+    /** Which of these are to be sent. */
+    BitSet missing(StorageSession session, List<ChunkId> ids) throws RemoteException;
+
+    /** Opens a stream of frames. */
+    StorageClient.PutStream put(StorageSession session);
+
+    /** Makes a data piece of a PIECE frame. Safe to repeat. */
+    CommitResult commitPiece(StorageSession session, byte[] frame) throws RemoteException;
+
+    /** Reads frames and hands them to {@code sink} in the order of {@code ids}, in this thread. */
+    void read(StorageSession session, Iterable<ChunkId> ids, FrameSink sink) throws IOException;
+
+    /** Reads one frame. */
+    default byte[] read(StorageSession session, ChunkId id) throws RemoteException {
+        byte[][] result = new byte[1][];
+        try {
+            read(session, List.of(id), (of, frame) -> result[0] = frame);
+        } catch (RemoteException e) {
+            throw e;
+        } catch (IOException e) {
+            throw new IllegalStateException("A sink that only stores threw", e);
+        }
+        return result[0];
+    }
+
+    /** Ends a session; harmless when it has ended. */
+    void closeSession(StorageSession session) throws RemoteException;
+
+    /** Whether a piece is whole there, and durable; for a node. */
+    default boolean holds(UUID operation, ChunkId piece) throws RemoteException {
+        StorageSession session = replicate(operation);
+        try {
+            return missing(session, List.of(piece)).isEmpty();
+        } finally {
+            closeSession(session);
+        }
+    }
+
+    /** Which of some pieces it does not {@linkplain #holds hold}; bit i stands for {@code pieces.get(i)}. */
+    default BitSet lacks(UUID operation, List<ChunkId> pieces) throws RemoteException {
+        BitSet lacking = new BitSet();
+        for (int i = 0; i < pieces.size(); i++) {
+            lacking.set(i, !holds(operation, pieces.get(i)));
+        }
+        return lacking;
+    }
+
+    /** Whether a piece was whole when it was committed there, and is kept. Unlike {@link #holds}, its client cannot make this take long. */
+    default boolean keeps(UUID operation, ChunkId piece) throws RemoteException {
+        return holds(operation, piece);
+    }
+
+    /** A data piece that was committed there, whole, by the id of its PIECE frame; empty when none was. */
+    Optional<StoredPiece> piece(ChunkId header) throws RemoteException;
+
+    /** What it holds. */
+    StoreStatus status() throws RemoteException;
+}

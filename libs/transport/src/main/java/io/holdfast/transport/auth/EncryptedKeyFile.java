@@ -1,0 +1,131 @@
+package io.holdfast.transport.auth;
+
+import io.holdfast.chunk.Argon2id;
+import io.holdfast.chunk.PassphraseSpellings;
+import io.holdfast.chunk.WrongPassphrase;
+import io.holdfast.standard.FormatException;
+import io.holdfast.transport.pki.Pem;
+import java.io.IOException;
+import java.nio.ByteBuffer;
+import java.nio.file.Path;
+import java.security.GeneralSecurityException;
+import java.security.PrivateKey;
+import java.security.SecureRandom;
+import java.util.Arrays;
+import javax.crypto.AEADBadTagException;
+import javax.crypto.Cipher;
+import javax.crypto.spec.GCMParameterSpec;
+import javax.crypto.spec.SecretKeySpec;
+
+/**
+ * A private key in a file that a passphrase opens: one PEM block {@value #LABEL} of
+ *
+ * <pre>
+ * offset  bytes  what
+ * 0       4      magic "HFSK"
+ * 4       16     salt
+ * 20      4      Argon2id memory, KiB
+ * 24      4      Argon2id iterations
+ * 28      4      Argon2id lanes
+ * 32      12     nonce
+ * 44      n+16   AES-256-GCM of the key in PKCS#8; all that stands before is associated data
+ * </pre>
+ *
+ * <p>Needs Bouncy Castle at run time.
+ */
+final class EncryptedKeyFile {
+    static final String LABEL = "HOLDFAST SEALED KEY";
+
+    private static final int MAGIC = 0x4846534b;
+    private static final int SALT_BYTES = 16;
+    private static final int NONCE_BYTES = 12;
+    private static final int HEAD_BYTES = 4 + SALT_BYTES + 12 + NONCE_BYTES;
+    private static final int TAG_BITS = 128;
+
+    private EncryptedKeyFile() {}
+
+    /** Writes the file, mode 0600, durably. The caller wipes the passphrase. */
+    static void write(Path file, PrivateKey key, char[] passphrase, SecureRandom random)
+            throws IOException {
+        byte[] salt = new byte[SALT_BYTES];
+        byte[] nonce = new byte[NONCE_BYTES];
+        random.nextBytes(salt);
+        random.nextBytes(nonce);
+        Argon2id.Cost cost = Argon2id.Cost.DEFAULT;
+        byte[] head =
+                ByteBuffer.allocate(HEAD_BYTES)
+                        .putInt(MAGIC)
+                        .put(salt)
+                        .putInt(cost.memoryKib())
+                        .putInt(cost.iterations())
+                        .putInt(cost.lanes())
+                        .put(nonce)
+                        .array();
+        byte[] plain = key.getEncoded();
+        try {
+            byte[] sealed = cipher(Cipher.ENCRYPT_MODE, head, passphrase).doFinal(plain);
+            byte[] all = Arrays.copyOf(head, head.length + sealed.length);
+            System.arraycopy(sealed, 0, all, head.length, sealed.length);
+            Pem.writeSecret(file, LABEL, all);
+        } catch (GeneralSecurityException e) {
+            throw new IllegalStateException("This JDK lacks AES-GCM", e);
+        } finally {
+            Arrays.fill(plain, (byte) 0);
+        }
+    }
+
+    /**
+     * Opens the file. The caller wipes the passphrase.
+     *
+     * @throws WrongPassphrase when it does not open, or the file was changed
+     * @throws IOException when there is no such file, or it is none of these
+     */
+    static PrivateKey read(Path file, char[] passphrase) throws IOException, WrongPassphrase {
+        return PassphraseSpellings.open(passphrase, spelling -> open(file, spelling));
+    }
+
+    private static PrivateKey open(Path file, char[] passphrase)
+            throws IOException, WrongPassphrase {
+        byte[] all = Pem.readBlock(file, LABEL);
+        if (all.length <= HEAD_BYTES || ByteBuffer.wrap(all).getInt() != MAGIC) {
+            throw new IOException("Key file " + file + " is damaged: it does not begin with HFSK");
+        }
+        byte[] head = Arrays.copyOf(all, HEAD_BYTES);
+        byte[] plain = new byte[0];
+        try {
+            plain =
+                    cipher(Cipher.DECRYPT_MODE, head, passphrase)
+                            .doFinal(all, HEAD_BYTES, all.length - HEAD_BYTES);
+            return Pem.key(plain, file);
+        } catch (AEADBadTagException e) {
+            throw new WrongPassphrase(
+                    "Wrong passphrase for the key in " + file + ", or the file was changed");
+        } catch (FormatException e) {
+            throw new IOException("Key file " + file + " is damaged: " + e.getMessage(), e);
+        } catch (GeneralSecurityException e) {
+            throw new IllegalStateException("This JDK lacks AES-GCM", e);
+        } finally {
+            Arrays.fill(plain, (byte) 0);
+        }
+    }
+
+    private static Cipher cipher(int mode, byte[] head, char[] passphrase)
+            throws GeneralSecurityException {
+        ByteBuffer in = ByteBuffer.wrap(head).position(4);
+        byte[] salt = new byte[SALT_BYTES];
+        in.get(salt);
+        Argon2id.Cost cost = new Argon2id.Cost(in.getInt(), in.getInt(), in.getInt());
+        byte[] derived = PassphraseSpellings.deriveKey(passphrase, salt, cost, 32);
+        try {
+            Cipher cipher = Cipher.getInstance("AES/GCM/NoPadding");
+            cipher.init(
+                    mode,
+                    new SecretKeySpec(derived, "AES"),
+                    new GCMParameterSpec(TAG_BITS, head, HEAD_BYTES - NONCE_BYTES, NONCE_BYTES));
+            cipher.updateAAD(head);
+            return cipher;
+        } finally {
+            Arrays.fill(derived, (byte) 0);
+        }
+    }
+}

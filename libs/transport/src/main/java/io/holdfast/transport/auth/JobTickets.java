@@ -1,0 +1,189 @@
+package io.holdfast.transport.auth;
+
+import com.google.protobuf.ByteString;
+import com.google.protobuf.InvalidProtocolBufferException;
+import io.holdfast.agent.proto.v1.EpochNamespace;
+import io.holdfast.agent.proto.v1.ErrorDetail;
+import io.holdfast.agent.proto.v1.OpenSessionRequest.Purpose;
+import io.holdfast.agent.proto.v1.Ticket;
+import io.holdfast.agent.proto.v1.TicketBody;
+import io.holdfast.common.SecurityAlarms;
+import io.holdfast.standard.Epoch;
+import io.holdfast.standard.FormatException;
+import io.holdfast.standard.PoolMap;
+import io.holdfast.transport.tls.PeerIdentity;
+import io.holdfast.transport.tls.TlsMaterial;
+import io.holdfast.transport.wire.RpcErrors;
+import io.holdfast.transport.wire.WireCodec;
+import java.security.GeneralSecurityException;
+import java.security.cert.CertificateException;
+import java.time.Duration;
+import java.time.Instant;
+import java.time.InstantSource;
+import java.time.temporal.ChronoUnit;
+import java.util.UUID;
+
+/**
+ * Tickets: a node signs what an agent may do with a storage for one job, the agent shows it there, and
+ * the storage holds it to that. So a stolen agent can do no more than its jobs, and only while somebody
+ * orders them. This class signs them, and judges them for one storage. Thread-safe.
+ */
+public final class JobTickets {
+    /** How long a ticket opens sessions: a job may wait for its turn that long. */
+    public static final Duration LIFE = Duration.ofHours(24);
+
+    /** PIECE frames in a ticket. */
+    public static final int MAX_PIECES = 1000;
+
+    private static final String PURPOSE = "holdfast ticket 2";
+
+    private final TlsMaterial own;
+    private final RequestContextCheck check;
+    private final EpochNamespace namespace;
+    private final SecurityAlarms alarms;
+    private final InstantSource clock;
+
+    /**
+     * A judge.
+     *
+     * @param own certificate of the storage, and whom its cluster trusts
+     * @param check obeys the epoch in a good ticket
+     * @param namespace what is served: production, or a rehearsal's sandbox
+     */
+    public JobTickets(
+            TlsMaterial own,
+            RequestContextCheck check,
+            EpochNamespace namespace,
+            SecurityAlarms alarms,
+            InstantSource clock) {
+        this.own = own;
+        this.check = check;
+        this.namespace = namespace;
+        this.alarms = alarms;
+        this.clock = clock;
+    }
+
+    /**
+     * Signs a ticket.
+     *
+     * @param signer a node; for namespace DRILL the sandbox of a rehearsal
+     */
+    public static Ticket sign(TicketBody body, TlsMaterial signer) {
+        ByteString bytes = body.toByteString();
+        SignedBytes signed = SignedBytes.sign(PURPOSE, bytes, signer);
+        return Ticket.newBuilder()
+                .setBody(bytes)
+                .setSignature(signed.signature())
+                .addAllChain(signed.chain())
+                .build();
+    }
+
+    /** When a ticket ends that is made now. */
+    public static long endMicros(InstantSource clock) {
+        return ChronoUnit.MICROS.between(Instant.EPOCH, clock.instant().plus(LIFE));
+    }
+
+    /**
+     * What a ticket says, to whom it was given. Its signature is the storage's to check.
+     *
+     * @throws io.grpc.StatusRuntimeException REFUSED when there is none
+     */
+    public static TicketBody read(Ticket ticket) {
+        try {
+            TicketBody body = TicketBody.parseFrom(ticket.getBody());
+            if (!body.getStorage().isEmpty()) {
+                return body;
+            }
+        } catch (InvalidProtocolBufferException e) {
+            // Said below.
+        }
+        throw RpcErrors.refused(
+                "The order has no ticket for a storage", "Order the job again, from a node");
+    }
+
+    /**
+     * Judges the ticket of an agent that opens a session, and obeys the epoch in it.
+     *
+     * @throws io.grpc.StatusRuntimeException UNAUTHORIZED when it is nobody's or somebody else's,
+     *     STALE_EPOCH, REFUSED when it has ended
+     */
+    public TicketBody admit(Ticket ticket, PeerIdentity agent, UUID job, Purpose purpose) {
+        PeerIdentity signer;
+        TicketBody body;
+        try {
+            signer = verify(ticket);
+            body = TicketBody.parseFrom(ticket.getBody());
+            requireFitting(body, agent, job, purpose);
+        } catch (GeneralSecurityException | InvalidProtocolBufferException | FormatException e) {
+            String message =
+                    "Refused "
+                            + agent
+                            + ": it has no ticket to "
+                            + purpose
+                            + " here for job "
+                            + job
+                            + ": "
+                            + e.getMessage();
+            alarms.raise(agent.uri(), SecurityAlarms.TICKET, message);
+            throw RpcErrors.status(
+                    ErrorDetail.Code.UNAUTHORIZED,
+                    message,
+                    "Storages serve agents for jobs that a node has ordered",
+                    null);
+        }
+        Epoch epoch = Epoch.decode(body.getEpoch());
+        if (!check.obey(epoch, signer)) {
+            throw RpcErrors.status(
+                    ErrorDetail.Code.STALE_EPOCH,
+                    "Refused a ticket of epoch "
+                            + epoch
+                            + ": epoch "
+                            + check.maxEpoch()
+                            + " has been obeyed here",
+                    "Order the job again, in the present epoch",
+                    check.maxEpoch());
+        }
+        Instant end = Instant.EPOCH.plus(body.getEndMicros(), ChronoUnit.MICROS);
+        if (clock.instant().isAfter(end)) {
+            throw RpcErrors.refused(
+                    "The ticket of job " + job + " has ended at " + end, "Order the job again");
+        }
+        return body;
+    }
+
+    private PeerIdentity verify(Ticket ticket) throws GeneralSecurityException {
+        PeerIdentity signer =
+                new SignedBytes(ticket.getSignature(), ticket.getChainList())
+                        .verify(PURPOSE, ticket.getBody(), own);
+        String speaker = RequestContextCheck.speaker(namespace);
+        if (!signer.role().equals(speaker)) {
+            throw new CertificateException(signer + " has signed it, which is no " + speaker);
+        }
+        return signer;
+    }
+
+    private void requireFitting(TicketBody body, PeerIdentity agent, UUID job, Purpose purpose) {
+        require(
+                "cluster",
+                own.identity().cluster(),
+                WireCodec.uuid(body.getCluster(), "cluster id"));
+        require("namespace", namespace, body.getNamespace());
+        require("agent", agent.id(), body.getAgent());
+        if (body.getPool().isEmpty()
+                || !PoolMap.parse(body.getPool()).nodes().contains(own.identity().id())) {
+            require("storage", own.identity().id(), body.getStorage());
+        }
+        require("job", job, WireCodec.uuid(body.getJob(), "job id"));
+        require("purpose", purpose, body.getPurpose());
+        var _ = WireCodec.uuid(body.getClient(), "client id");
+        var _ = WireCodec.chunkIds(body.getPieces(), MAX_PIECES);
+        var _ = Epoch.decode(body.getEpoch());
+    }
+
+    private static void require(String what, Object here, Object given) {
+        if (!here.equals(given)) {
+            throw new FormatException(
+                    what + " of the ticket", given.toString(), 0, here.toString());
+        }
+    }
+}

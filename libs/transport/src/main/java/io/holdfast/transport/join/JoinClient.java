@@ -1,0 +1,246 @@
+package io.holdfast.transport.join;
+
+import io.holdfast.common.DurableFile;
+import io.holdfast.common.LogSanitizer;
+import io.holdfast.standard.Endpoint;
+import io.holdfast.standard.Json;
+import io.holdfast.standard.JsonView;
+import io.holdfast.transport.pki.EcKeys;
+import io.holdfast.transport.pki.Pem;
+import io.holdfast.transport.tls.TlsMaterial;
+import java.io.IOException;
+import java.io.InputStream;
+import java.io.OutputStream;
+import java.net.Proxy;
+import java.net.URI;
+import java.net.UnknownHostException;
+import java.nio.charset.StandardCharsets;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.security.KeyPair;
+import java.security.PrivateKey;
+import java.security.SecureRandom;
+import java.security.cert.X509Certificate;
+import java.time.Duration;
+import java.time.InstantSource;
+import java.util.ArrayList;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.concurrent.locks.LockSupport;
+import java.util.function.Consumer;
+import javax.net.ssl.HttpsURLConnection;
+import javax.net.ssl.SSLContext;
+
+/**
+ * Joins a cluster with a token: {@link #claim}, store the result, {@link #done}. He knocks at every door until the
+ * leader of the active site answers. His key is on disk before he does, so that a join which broke off anywhere can be
+ * repeated on this machine, and on no other. For one thread.
+ */
+public final class JoinClient {
+    private static final int CONNECT_MILLIS = 4_000;
+    private static final int ANSWER_MILLIS = 40_000;
+    private static final int MAX_ANSWER = 1 << 20;
+    private static final int MAX_SAID = 500;
+
+    /** With their pauses, they outlast an election. */
+    private static final int ROUNDS = 6;
+
+    private static final Duration PAUSE = Duration.ofSeconds(3);
+
+    private final JoinToken token;
+    private final Path pending;
+    private final KeyPair pair;
+    private final Consumer<String> notes;
+    private final SSLContext tls;
+    private final List<Endpoint> doors;
+
+    /**
+     * Makes a key, or takes that of an attempt before.
+     *
+     * @param folder keeps it until {@link #done}; made when missing
+     * @param notes takes lines for people: what is waited for
+     */
+    public JoinClient(JoinToken token, Path folder, Consumer<String> notes) throws IOException {
+        this.token = token;
+        this.notes = notes;
+        this.doors = new ArrayList<>(token.doors());
+        this.tls = TlsMaterial.ofNewcomer(token::isRoot, InstantSource.system());
+        if (!Files.isDirectory(folder)) {
+            Files.createDirectories(folder);
+        }
+        this.pending =
+                folder.resolve(".joining-" + JoinToken.digest(token.proof()).substring(0, 16));
+        if (Files.notExists(pending)) {
+            KeyPair made = EcKeys.generate(new SecureRandom());
+            DurableFile.writePrivate(
+                    pending,
+                    Json.object()
+                            .put("public", EcKeys.print(made.getPublic()))
+                            .put("private", EcKeys.print(made.getPrivate()))
+                            .build()
+                            .print()
+                            .getBytes(StandardCharsets.US_ASCII));
+        }
+        JsonView kept = Json.parse(Files.readString(pending)).view();
+        this.pair =
+                new KeyPair(
+                        EcKeys.publicKey(kept.string("public")),
+                        EcKeys.privateKey(kept.string("private")));
+    }
+
+    /**
+     * What a newcomer is given.
+     *
+     * @param parcel by the operator; no server has read or changed it
+     * @param answer by the node
+     */
+    public record Response(JsonView parcel, JsonView answer) {
+        /** The cluster's root certificate. */
+        public X509Certificate root() {
+            return Pem.certificates(parcel.string("root")).getFirst();
+        }
+
+        /** Never a secret. */
+        @Override
+        public String toString() {
+            return "Welcome";
+        }
+    }
+
+    /** The key that he has made. */
+    public PrivateKey key() {
+        return pair.getPrivate();
+    }
+
+    /** The door that has answered last. */
+    public Endpoint door() {
+        return doors.getFirst();
+    }
+
+    /** Takes the invitation: from now on it is good for nobody else. @throws JoinException with why not */
+    public Response claim() throws IOException {
+        try {
+            JsonView answer = ask(JoinRequest.CLAIM);
+            return new Response(token.open(answer.string("parcel")), answer);
+        } catch (JoinException e) {
+            if (e.exitCode() == JoinException.REFUSED) {
+                Files.deleteIfExists(pending);
+            }
+            throw e;
+        }
+    }
+
+    /**
+     * Ends the invitation, once all is on disk.
+     *
+     * @return what the cluster finds wrong with the newcomer
+     */
+    public Optional<String> done() throws IOException {
+        try {
+            return ask(JoinRequest.DONE)
+                    .optional("problem")
+                    .map(p -> LogSanitizer.of(p.string(), MAX_SAID));
+        } catch (JoinException e) {
+            notes.accept(
+                    "The cluster has not heard that this is done. Nobody can use the token again; its invitation may stay listed: holdfast invitation list");
+            return Optional.empty();
+        } finally {
+            Files.deleteIfExists(pending);
+        }
+    }
+
+    private JsonView ask(String path) throws JoinException {
+        Map<Endpoint, String> said = new LinkedHashMap<>();
+        boolean unknown = false;
+        for (int round = 1; ; round++) {
+            boolean reached = false;
+            for (Endpoint door : List.copyOf(doors)) {
+                boolean sent = false;
+                try {
+                    HttpsURLConnection call = connect(door, path);
+                    sent = true;
+                    reached = true;
+                    JsonView answer = exchange(call);
+                    int status = call.getResponseCode();
+                    if (status == HttpsURLConnection.HTTP_OK) {
+                        doors.remove(door);
+                        doors.addFirst(door);
+                        return answer;
+                    }
+                    String message = LogSanitizer.of(answer.string("message"), MAX_SAID);
+                    if (status < HttpsURLConnection.HTTP_INTERNAL_ERROR) {
+                        throw new JoinException(JoinException.REFUSED, message);
+                    }
+                    unknown |= status != HttpsURLConnection.HTTP_UNAVAILABLE;
+                    said.put(door, message);
+                } catch (JoinException e) {
+                    throw e;
+                } catch (IOException | IllegalArgumentException e) {
+                    unknown |= sent;
+                    said.put(
+                            door,
+                            e instanceof UnknownHostException
+                                    ? "this machine does not know that name"
+                                    : LogSanitizer.of(String.valueOf(e.getMessage()), MAX_SAID));
+                }
+            }
+            if (!reached || round == ROUNDS) {
+                throw unanswered(said, unknown);
+            }
+            if (round == 1) {
+                notes.accept("Waiting for the leader of the active site (Ctrl-C ends).");
+            }
+            LockSupport.parkNanos(PAUSE.toNanos());
+        }
+    }
+
+    private static JoinException unanswered(Map<Endpoint, String> said, boolean unknown) {
+        StringBuilder text =
+                new StringBuilder(
+                        unknown
+                                ? "The token may or may not have been taken for this machine:"
+                                : "No node has taken the token:");
+        said.forEach((door, why) -> text.append("\n  ").append(door).append(": ").append(why));
+        return new JoinException(
+                unknown ? JoinException.UNKNOWN : JoinException.FAILED,
+                text
+                        + "\nSee that a site is active and its port open, then run the same line here again.");
+    }
+
+    private HttpsURLConnection connect(Endpoint door, String path) throws IOException {
+        HttpsURLConnection call =
+                (HttpsURLConnection)
+                        URI.create("https://" + door + path).toURL().openConnection(Proxy.NO_PROXY);
+        call.setSSLSocketFactory(tls.getSocketFactory()); // identities are compared, not host names
+        call.setInstanceFollowRedirects(false);
+        call.setConnectTimeout(CONNECT_MILLIS);
+        call.setReadTimeout(ANSWER_MILLIS);
+        call.setRequestProperty("Content-Type", "application/json");
+        call.setDoOutput(true);
+        call.connect();
+        return call;
+    }
+
+    private JsonView exchange(HttpsURLConnection call) throws IOException {
+        JoinRequest request =
+                new JoinRequest(
+                        token.invitation(),
+                        token.proof(),
+                        JoinToken.digest("mark " + EcKeys.print(pair.getPrivate())),
+                        pair.getPublic());
+        try (OutputStream out = call.getOutputStream()) {
+            out.write(request.print().getBytes(StandardCharsets.UTF_8));
+        }
+        try (InputStream in =
+                call.getResponseCode() == HttpsURLConnection.HTTP_OK
+                        ? call.getInputStream()
+                        : call.getErrorStream()) {
+            if (in == null) {
+                throw new IOException("HTTP " + call.getResponseCode() + " without a reason");
+            }
+            return Json.parse(new String(in.readNBytes(MAX_ANSWER), StandardCharsets.UTF_8)).view();
+        }
+    }
+}

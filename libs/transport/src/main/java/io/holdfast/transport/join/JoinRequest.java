@@ -1,0 +1,58 @@
+package io.holdfast.transport.join;
+
+import io.holdfast.standard.Json;
+import io.holdfast.standard.JsonView;
+import io.holdfast.transport.pki.EcKeys;
+import java.security.PublicKey;
+import java.util.UUID;
+
+/**
+ * A request to join a cluster.
+ *
+ * @param invitation its id
+ * @param proof {@link JoinToken#proof}
+ * @param mark known to this newcomer alone: who comes again with it has lost the answer, and is no second one
+ * @param key the public half of a key that he has made; an agent's is certified
+ */
+public record JoinRequest(UUID invitation, String proof, String mark, PublicKey key) {
+    /** No knock is longer. */
+    public static final int MAX_BYTES = 1024;
+
+    /** Where an invitation is taken. */
+    public static final String CLAIM = "/join/claim";
+
+    /** Where the newcomer says that he has kept the answer. */
+    public static final String DONE = "/join/done";
+
+    /** Reads {@link #print}. @throws FormatException when it is none */
+    public static JoinRequest parse(String text) {
+        JsonView said = Json.parse(text, MAX_BYTES).view();
+        return new JoinRequest(
+                said.uuid("invitation"),
+                said.string("proof"),
+                said.string("mark"),
+                EcKeys.publicKey(said.string("key")));
+    }
+
+    /** As JSON. */
+    public String print() {
+        return Json.object()
+                .put("invitation", invitation)
+                .put("proof", proof)
+                .put("mark", mark)
+                .put("key", EcKeys.print(key))
+                .build()
+                .print();
+    }
+
+    /** What the record knows this newcomer by. */
+    public String claim() {
+        return JoinToken.digest(mark + " " + EcKeys.print(key));
+    }
+
+    /** Never a secret. */
+    @Override
+    public String toString() {
+        return "Knock[" + invitation + "]";
+    }
+}

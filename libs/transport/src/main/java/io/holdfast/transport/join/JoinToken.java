@@ -1,0 +1,245 @@
+package io.holdfast.transport.join;
+
+import io.holdfast.standard.Endpoint;
+import io.holdfast.standard.FormatException;
+import io.holdfast.standard.Json;
+import io.holdfast.standard.JsonView;
+import io.holdfast.standard.TextFiles;
+import io.holdfast.transport.pki.Pem;
+import java.io.ByteArrayOutputStream;
+import java.io.IOException;
+import java.io.InputStream;
+import java.io.OutputStream;
+import java.nio.ByteBuffer;
+import java.nio.charset.StandardCharsets;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.security.DigestInputStream;
+import java.security.GeneralSecurityException;
+import java.security.MessageDigest;
+import java.security.SecureRandom;
+import java.security.cert.X509Certificate;
+import java.util.Arrays;
+import java.util.Base64;
+import java.util.HexFormat;
+import java.util.List;
+import java.util.UUID;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
+import javax.crypto.Cipher;
+import javax.crypto.Mac;
+import javax.crypto.spec.GCMParameterSpec;
+import javax.crypto.spec.SecretKeySpec;
+
+/**
+ * The token with which a newcomer joins: {@code holdfast1.ROLE.BYTES@HOST:PORT,HOST:PORT}. The bytes, in base64url, are the id
+ * of the invitation (16), a secret (16), and the beginning of the SHA-256 of the cluster's root in PEM (16); the
+ * addresses are the doors of nodes.
+ *
+ * <p>The secret never reaches a server. Two values are derived from it by HMAC: the {@link #proof}, which a door is
+ * shown, and the key of the parcel, which the cluster keeps for the newcomer and cannot open. Immutable.
+ */
+public final class JoinToken {
+    /** No token is longer. */
+    public static final int MAX_CHARS = 4096;
+
+    private static final Pattern FORM =
+            Pattern.compile(
+                    "holdfast1\\.(agent|node|operator)\\.([A-Za-z0-9_-]{64})@([A-Za-z0-9_.:,\\[\\]-]+)");
+    private static final int PART = 16;
+    private static final int NONCE_BYTES = 12;
+    private static final int TAG_BYTES = 16;
+
+    private final String role;
+    private final byte[] bytes;
+    private final List<Endpoint> doors;
+
+    private JoinToken(String role, byte[] bytes, List<Endpoint> doors) {
+        this.role = role;
+        this.bytes = bytes;
+        this.doors = List.copyOf(doors);
+    }
+
+    /** A new one for an {@code agent}, a {@code node} or an {@code operator}. */
+    public static JoinToken create(
+            String role,
+            UUID invitation,
+            X509Certificate root,
+            List<Endpoint> doors,
+            SecureRandom random) {
+        byte[] secret = new byte[PART];
+        random.nextBytes(secret);
+        return new JoinToken(
+                role,
+                ByteBuffer.allocate(3 * PART)
+                        .putLong(invitation.getMostSignificantBits())
+                        .putLong(invitation.getLeastSignificantBits())
+                        .put(secret)
+                        .put(fingerprint(root))
+                        .array(),
+                doors);
+    }
+
+    /** Reads {@link #print}. @throws FormatException which never shows the secret */
+    public static JoinToken parse(String text) {
+        Matcher parts = FORM.matcher(text.length() > MAX_CHARS ? "" : text.strip());
+        if (!parts.matches()) {
+            throw cut();
+        }
+        List<Endpoint> doors =
+                Stream.of(parts.group(3).split(",", -1)).map(Endpoint::parse).toList();
+        if (doors.stream().anyMatch(door -> door.port().isEmpty())) {
+            throw cut();
+        }
+        return new JoinToken(parts.group(1), Base64.getUrlDecoder().decode(parts.group(2)), doors);
+    }
+
+    private static FormatException cut() {
+        return new FormatException(
+                "token",
+                "(hidden)",
+                0,
+                "holdfast1.ROLE.SECRET@HOST:PORT; copy the whole line again");
+    }
+
+    /** Reads the first line of a stream. */
+    public static JoinToken read(InputStream in) throws IOException {
+        ByteArrayOutputStream line = new ByteArrayOutputStream();
+        for (int c = in.read();
+                c >= 0 && c != '\n' && line.size() <= 2 * MAX_CHARS;
+                c = in.read()) {
+            line.write(c);
+        }
+        if (line.size() % 2 == 1) {
+            line.write('\n'); // completes the line end in big-endian UTF-16
+        }
+        return parse(TextFiles.firstLine(line.toByteArray()));
+    }
+
+    /** The token itself, with its secret. */
+    public String print() {
+        return "holdfast1."
+                + role
+                + "."
+                + Base64.getUrlEncoder().encodeToString(bytes)
+                + "@"
+                + doors.stream().map(Endpoint::toString).collect(Collectors.joining(","));
+    }
+
+    /** What the newcomer is to be. */
+    public String role() {
+        return role;
+    }
+
+    /** Where to knock. */
+    public List<Endpoint> doors() {
+        return doors;
+    }
+
+    /** The id of its invitation in the record; no secret. */
+    public UUID invitation() {
+        ByteBuffer in = ByteBuffer.wrap(bytes);
+        return new UUID(in.getLong(), in.getLong());
+    }
+
+    /** Whether that is the root of the cluster that invites. */
+    public boolean isRoot(X509Certificate certificate) {
+        return Arrays.equals(fingerprint(certificate), 0, PART, bytes, 2 * PART, 3 * PART);
+    }
+
+    /** What a door is shown. The record has its {@link #digest} alone. */
+    public String proof() {
+        return HexFormat.of().formatHex(derive("proof"));
+    }
+
+    /** Seals a parcel for the holder of this token: base64 of a nonce and AES-256-GCM. */
+    public String seal(Json parcel, SecureRandom random) {
+        byte[] nonce = new byte[NONCE_BYTES];
+        random.nextBytes(nonce);
+        try {
+            byte[] sealed =
+                    cipher(Cipher.ENCRYPT_MODE, nonce)
+                            .doFinal(parcel.print().getBytes(StandardCharsets.UTF_8));
+            return Base64.getEncoder()
+                    .encodeToString(
+                            ByteBuffer.allocate(NONCE_BYTES + sealed.length)
+                                    .put(nonce)
+                                    .put(sealed)
+                                    .array());
+        } catch (GeneralSecurityException e) {
+            throw new IllegalStateException("This JDK lacks AES-GCM", e);
+        }
+    }
+
+    /** Opens a parcel. @throws FormatException when it was changed, or sealed for another token */
+    public JsonView open(String parcel) {
+        try {
+            byte[] all = Base64.getDecoder().decode(parcel);
+            return Json.parse(
+                            new String(
+                                    cipher(Cipher.DECRYPT_MODE, all)
+                                            .doFinal(all, NONCE_BYTES, all.length - NONCE_BYTES),
+                                    StandardCharsets.UTF_8))
+                    .view();
+        } catch (GeneralSecurityException | IllegalArgumentException e) {
+            throw new FormatException(
+                    "parcel",
+                    "(hidden)",
+                    0,
+                    "what the operator has sealed for this token; the node has sent something else");
+        }
+    }
+
+    private Cipher cipher(int mode, byte[] nonce) throws GeneralSecurityException {
+        Cipher cipher = Cipher.getInstance("AES/GCM/NoPadding");
+        cipher.init(
+                mode,
+                new SecretKeySpec(derive("parcel"), "AES"),
+                new GCMParameterSpec(8 * TAG_BYTES, nonce, 0, NONCE_BYTES));
+        return cipher;
+    }
+
+    private byte[] derive(String purpose) {
+        try {
+            Mac mac = Mac.getInstance("HmacSHA256");
+            mac.init(new SecretKeySpec(bytes, "HmacSHA256"));
+            return mac.doFinal((purpose + " " + role).getBytes(StandardCharsets.US_ASCII));
+        } catch (GeneralSecurityException e) {
+            throw new IllegalStateException("This JDK lacks HmacSHA256", e);
+        }
+    }
+
+    /** SHA-256 of a text in UTF-8, as {@code sha256sum} prints it. */
+    public static String digest(String text) {
+        return HexFormat.of().formatHex(sha256().digest(text.getBytes(StandardCharsets.UTF_8)));
+    }
+
+    /** The same of a file. */
+    public static String digest(Path file) throws IOException {
+        try (DigestInputStream in = new DigestInputStream(Files.newInputStream(file), sha256())) {
+            in.transferTo(OutputStream.nullOutputStream());
+            return HexFormat.of().formatHex(in.getMessageDigest().digest());
+        }
+    }
+
+    private static byte[] fingerprint(X509Certificate root) {
+        return Arrays.copyOf(
+                sha256().digest(Pem.text(List.of(root)).getBytes(StandardCharsets.US_ASCII)), PART);
+    }
+
+    private static MessageDigest sha256() {
+        try {
+            return MessageDigest.getInstance("SHA-256");
+        } catch (GeneralSecurityException e) {
+            throw new IllegalStateException("This JDK lacks SHA-256", e);
+        }
+    }
+
+    /** Never the secret. */
+    @Override
+    public String toString() {
+        return "Token[" + role + " " + invitation() + "]";
+    }
+}

@@ -1,0 +1,155 @@
+package io.holdfast.transport.pki;
+
+import java.io.ByteArrayInputStream;
+import java.io.ByteArrayOutputStream;
+import java.io.IOException;
+import java.io.InputStream;
+import java.math.BigInteger;
+import java.security.Provider;
+import java.security.Security;
+import java.security.cert.CRL;
+import java.security.cert.CRLException;
+import java.security.cert.CertPath;
+import java.security.cert.Certificate;
+import java.security.cert.CertificateException;
+import java.security.cert.CertificateFactory;
+import java.security.cert.CertificateFactorySpi;
+import java.util.ArrayList;
+import java.util.Base64;
+import java.util.Collection;
+import java.util.List;
+import java.util.Map;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The JDK's reader of X.509 certificates, behind {@link DerValidator}. It takes that one's place in the whole process, because TLS parses a
+ * stranger's certificates before it asks any trust manager. It decodes PEM itself, since the JDK takes that in a handshake, too.
+ * Thread-safe.
+ */
+public final class SafeCertificateFactory extends CertificateFactorySpi {
+    private static final String NAME = "Holdfast";
+    private static final String TYPE = "X.509";
+    private static final String DASHES = "-----";
+
+    private final CertificateFactory jdk;
+
+    private SafeCertificateFactory(CertificateFactory jdk) {
+        this.jdk = jdk;
+    }
+
+    /** From now on every new {@link CertificateFactory} of this process is this one. Harmless when repeated. */
+    public static void install() {
+        try {
+            Security.insertProviderAt(
+                    new First(new SafeCertificateFactory(CertificateFactory.getInstance(TYPE))), 1);
+        } catch (CertificateException e) {
+            throw new IllegalStateException("This JDK reads no certificates", e);
+        }
+    }
+
+    private static final class First extends Provider {
+        private static final long serialVersionUID = 1;
+
+        First(SafeCertificateFactory reader) {
+            super(NAME, "1", "X.509 certificates that are cheap to parse");
+            putService(
+                    new Service(this, "CertificateFactory", TYPE, NAME, List.of("X509"), Map.of()) {
+                        @Override
+                        public Object newInstance(@Nullable Object parameter) {
+                            return reader;
+                        }
+                    });
+        }
+    }
+
+    @Override
+    public Certificate engineGenerateCertificate(InputStream in) throws CertificateException {
+        InputStream der = next(in);
+        if (der == null) {
+            throw new CertificateException("No certificate, in DER or PEM");
+        }
+        return jdk.generateCertificate(der);
+    }
+
+    @Override
+    public Collection<Certificate> engineGenerateCertificates(InputStream in)
+            throws CertificateException {
+        List<Certificate> all = new ArrayList<>();
+        for (InputStream der = next(in); der != null; der = next(in)) {
+            all.addAll(jdk.generateCertificates(der));
+        }
+        return all;
+    }
+
+    /** The next element of DER, or block of PEM, as the JDK may see it; null when there is none. */
+    private static @Nullable InputStream next(InputStream in) throws CertificateException {
+        try {
+            int first = in.read();
+            if (first == DerValidator.SEQUENCE) {
+                return sequence(in);
+            }
+            StringBuilder text = new StringBuilder().append((char) first);
+            if (!readThrough(DASHES + "BEGIN ", in, text) || !readThrough(DASHES, in, text)) {
+                return null;
+            }
+            text.setLength(0);
+            if (!readThrough(DASHES + "END ", in, text)) {
+                throw new CertificateException("A block of PEM has no end");
+            }
+            String body = text.substring(0, text.lastIndexOf(DASHES));
+            var _ = readThrough("\n", in, text);
+            InputStream der = new ByteArrayInputStream(Base64.getMimeDecoder().decode(body));
+            if (der.read() != DerValidator.SEQUENCE) {
+                throw new CertificateException("A block of PEM holds no certificate");
+            }
+            return sequence(der);
+        } catch (IOException | IllegalArgumentException e) {
+            throw new CertificateException("Cannot read a certificate: " + e.getMessage(), e);
+        }
+    }
+
+    /** Reads until the text ends with a mark. @return false when the stream ends before */
+    private static boolean readThrough(String mark, InputStream in, StringBuilder text)
+            throws IOException {
+        for (int next = in.read(); next >= 0; next = in.read()) {
+            if (text.append((char) next).indexOf(mark, text.length() - mark.length()) >= 0) {
+                return true;
+            }
+        }
+        return false;
+    }
+
+    /** The element whose tag was just read. */
+    private static InputStream sequence(InputStream in) throws IOException, CertificateException {
+        int first = in.read();
+        if (first < 0 || first == 0x80 || first > 0x82) {
+            throw new CertificateException(
+                    "A certificate has no definite length, or is far too long");
+        }
+        byte[] more = in.readNBytes(Math.max(0, first - 0x80));
+        ByteArrayOutputStream whole = new ByteArrayOutputStream();
+        whole.write(DerValidator.SEQUENCE);
+        whole.write(first);
+        whole.write(more);
+        whole.write(in.readNBytes(first < 0x80 ? first : new BigInteger(1, more).intValue()));
+        byte[] der = whole.toByteArray();
+        DerValidator.requireCheap(der);
+        return new ByteArrayInputStream(der);
+    }
+
+    @Override
+    public CertPath engineGenerateCertPath(List<? extends Certificate> certificates)
+            throws CertificateException {
+        return jdk.generateCertPath(certificates);
+    }
+
+    @Override
+    public CRL engineGenerateCRL(InputStream in) throws CRLException {
+        return jdk.generateCRL(in);
+    }
+
+    @Override
+    public Collection<? extends CRL> engineGenerateCRLs(InputStream in) throws CRLException {
+        return jdk.generateCRLs(in);
+    }
+}

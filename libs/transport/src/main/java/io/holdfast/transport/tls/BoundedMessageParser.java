@@ -1,0 +1,159 @@
+package io.holdfast.transport.tls;
+
+import com.google.protobuf.CodedInputStream;
+import com.google.protobuf.Descriptors.Descriptor;
+import com.google.protobuf.Descriptors.FieldDescriptor;
+import com.google.protobuf.DiscardUnknownFieldsParser;
+import com.google.protobuf.Message;
+import com.google.protobuf.Parser;
+import com.google.protobuf.WireFormat;
+import io.grpc.CallOptions;
+import io.grpc.Channel;
+import io.grpc.ClientCall;
+import io.grpc.ClientInterceptor;
+import io.grpc.ForwardingClientCall.SimpleForwardingClientCall;
+import io.grpc.ForwardingClientCallListener.SimpleForwardingClientCallListener;
+import io.grpc.Metadata;
+import io.grpc.MethodDescriptor;
+import io.grpc.MethodDescriptor.Marshaller;
+import io.grpc.MethodDescriptor.PrototypeMarshaller;
+import io.grpc.ServerMethodDefinition;
+import io.grpc.ServerServiceDefinition;
+import io.grpc.ServiceDescriptor;
+import io.grpc.Status;
+import io.holdfast.transport.wire.RpcErrors;
+import java.io.IOException;
+import java.io.InputStream;
+import java.util.ArrayList;
+import java.util.List;
+
+/**
+ * Parses an agent's messages so that they take little more memory than their size. Protobuf keeps fields that it
+ * does not know, at 30 times their size or more: two messages of 8 MiB would end a server. Here they are left
+ * out, and a message has at most {@value #MAX_BYTES} bytes and {@value #MAX_VALUES} values: each of those that it knows
+ * takes fifty bytes, however short it is. The streams that carry frames have readers of
+ * their own, which are not touched. Why it refuses something goes into logs and reports, and is one line.
+ */
+final class BoundedMessageParser implements ClientInterceptor {
+    /** Room for the header of a piece, or for the longest path in a listing. */
+    static final int MAX_BYTES = (1 << 20) + (64 << 10);
+
+    /** Several times what the longest lists of an order or an outcome have. */
+    static final int MAX_VALUES = 10_000;
+
+    /** The same service, for requests of agents. */
+    static ServerServiceDefinition requests(ServerServiceDefinition service) {
+        ServiceDescriptor.Builder descriptor =
+                ServiceDescriptor.newBuilder(service.getServiceDescriptor().getName())
+                        .setSchemaDescriptor(service.getServiceDescriptor().getSchemaDescriptor());
+        List<ServerMethodDefinition<?, ?>> methods = new ArrayList<>();
+        for (ServerMethodDefinition<?, ?> method : service.getMethods()) {
+            methods.add(requests(method));
+            descriptor.addMethod(methods.getLast().getMethodDescriptor());
+        }
+        ServerServiceDefinition.Builder bounded =
+                ServerServiceDefinition.builder(descriptor.build());
+        methods.forEach(bounded::addMethod);
+        return bounded.build();
+    }
+
+    private static <A, B> ServerMethodDefinition<A, B> requests(
+            ServerMethodDefinition<A, B> method) {
+        MethodDescriptor<A, B> all = method.getMethodDescriptor();
+        return ServerMethodDefinition.create(
+                all.toBuilder(bounded(all.getRequestMarshaller()), all.getResponseMarshaller())
+                        .build(),
+                method.getServerCallHandler());
+    }
+
+    /** For answers of agents. */
+    @Override
+    public <A, B> ClientCall<A, B> interceptCall(
+            MethodDescriptor<A, B> method, CallOptions options, Channel next) {
+        return new SimpleForwardingClientCall<>(
+                next.newCall(
+                        method.toBuilder(
+                                        method.getRequestMarshaller(),
+                                        bounded(method.getResponseMarshaller()))
+                                .build(),
+                        options)) {
+            @Override
+            public void start(Listener<B> answers, Metadata headers) {
+                super.start(
+                        new SimpleForwardingClientCallListener<>(answers) {
+                            @Override
+                            public void onClose(Status status, Metadata trailers) {
+                                super.onClose(RpcErrors.inOneLine(status, trailers), trailers);
+                            }
+                        },
+                        headers);
+            }
+        };
+    }
+
+    @SuppressWarnings("unchecked") // a message's parser makes such messages
+    private static <T> Marshaller<T> bounded(Marshaller<T> all) {
+        return all instanceof PrototypeMarshaller<T> typed
+                        && typed.getMessagePrototype() instanceof Message prototype
+                ? new Bounded<>(
+                        all,
+                        prototype.getDescriptorForType(),
+                        (Parser<T>) DiscardUnknownFieldsParser.wrap(prototype.getParserForType()))
+                : all;
+    }
+
+    /**
+     * Counts the values of a message and of those in it, and keeps none. No message of ours contains its own type.
+     *
+     * @param before how many were counted so far
+     * @return how many with these
+     */
+    private static int count(CodedInputStream in, Descriptor type, int before) throws IOException {
+        int values = before;
+        for (int tag = in.readTag(); tag != 0; tag = in.readTag()) {
+            FieldDescriptor field =
+                    WireFormat.getTagWireType(tag) == WireFormat.WIRETYPE_LENGTH_DELIMITED
+                            ? type.findFieldByNumber(WireFormat.getTagFieldNumber(tag))
+                            : null;
+            if (field != null && field.getType() == FieldDescriptor.Type.MESSAGE) {
+                int outer = in.pushLimit(in.readRawVarint32());
+                values = count(in, field.getMessageType(), values + 1);
+                in.popLimit(outer);
+            } else {
+                int from = in.getTotalBytesRead();
+                in.skipField(tag);
+                // In a list of numbers, each byte may be one.
+                values += field != null && field.isPackable() ? in.getTotalBytesRead() - from : 1;
+            }
+            if (values > MAX_VALUES) {
+                throw new IOException("it has more than " + MAX_VALUES + " values");
+            }
+        }
+        return values;
+    }
+
+    private record Bounded<T>(Marshaller<T> all, Descriptor type, Parser<T> known)
+            implements Marshaller<T> {
+        @Override
+        public InputStream stream(T message) {
+            return all.stream(message);
+        }
+
+        @Override
+        public T parse(InputStream bytes) {
+            try {
+                byte[] read = bytes.readNBytes(MAX_BYTES + 1);
+                if (read.length > MAX_BYTES) {
+                    throw new IOException("it has more than " + MAX_BYTES + " bytes");
+                }
+                var _ = count(CodedInputStream.newInstance(read), type, 0);
+                return known.parseFrom(read);
+            } catch (IOException e) {
+                throw Status.INTERNAL
+                        .withDescription("Refused a message of an agent: " + e.getMessage())
+                        .withCause(e)
+                        .asRuntimeException();
+            }
+        }
+    }
+}

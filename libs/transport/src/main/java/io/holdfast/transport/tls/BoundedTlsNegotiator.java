@@ -1,0 +1,202 @@
+package io.holdfast.transport.tls;
+
+import io.grpc.netty.shaded.io.grpc.netty.GrpcHttp2ConnectionHandler;
+import io.grpc.netty.shaded.io.grpc.netty.InternalProtocolNegotiator.ProtocolNegotiator;
+import io.grpc.netty.shaded.io.grpc.netty.InternalProtocolNegotiators;
+import io.grpc.netty.shaded.io.netty.channel.Channel;
+import io.grpc.netty.shaded.io.netty.channel.ChannelHandler;
+import io.grpc.netty.shaded.io.netty.channel.ChannelHandlerContext;
+import io.grpc.netty.shaded.io.netty.channel.ChannelInboundHandlerAdapter;
+import io.grpc.netty.shaded.io.netty.handler.codec.http2.Http2Connection;
+import io.grpc.netty.shaded.io.netty.handler.ssl.OpenSsl;
+import io.grpc.netty.shaded.io.netty.handler.ssl.SslContext;
+import io.grpc.netty.shaded.io.netty.util.AsciiString;
+import io.grpc.netty.shaded.io.netty.util.concurrent.ScheduledFuture;
+import java.util.Map;
+import java.util.Queue;
+import java.util.Set;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.ConcurrentLinkedQueue;
+import java.util.concurrent.TimeUnit;
+import java.util.function.BiFunction;
+import javax.net.ssl.SSLSession;
+import org.slf4j.LoggerFactory;
+
+/** TLS as gRPC does it, for connections whose peer is bounded. This is the one place where gRPC shows them so early. */
+final class BoundedTlsNegotiator implements ProtocolNegotiator {
+    private static final RefusalLogger COMPLAINTS =
+            new RefusalLogger(
+                    LoggerFactory.getLogger(BoundedTlsNegotiator.class), System::nanoTime);
+
+    private final ProtocolNegotiator tls;
+    private final BiFunction<Channel, Http2Connection, HandshakeListener> met;
+
+    /** @param met told of each new connection, before its handshake */
+    private BoundedTlsNegotiator(
+            ProtocolNegotiator tls, BiFunction<Channel, Http2Connection, HandshakeListener> met) {
+        this.tls = tls;
+        this.met = met;
+    }
+
+    /** Of each agent, on all ports of this process. */
+    private static final Map<PeerIdentity, InboundBufferLimiter.PeerUsage> OF_AGENTS =
+            new ConcurrentHashMap<>();
+
+    /** Connections of one channel to an agent: the one in use, and older ones on which calls go on. */
+    static final int MOST_TO_AGENT = 16;
+
+    /** In which a peer that may call nothing gets to know why, in seconds. */
+    private static final long REFUSAL_SECONDS = 5;
+
+    /**
+     * Of a server: {@link ConnectionLimiter} counts each peer's connections, {@link InboundBufferLimiter} the memory that agents take.
+     *
+     * @param judge refuses peers whose certificates have ended or are revoked: they are told so, and cut
+     * @param roles that may call something there; other peers are cut likewise
+     */
+    static BoundedTlsNegotiator ofServer(SslContext context, PeerCheck judge, Set<String> roles) {
+        return new BoundedTlsNegotiator(
+                InternalProtocolNegotiators.serverTls(context),
+                (channel, http) -> {
+                    var connection = channel.attr(ServerEventLoops.CONNECTION).get();
+                    return new HandshakeListener(
+                            new HandshakeMeter(connection),
+                            session -> {
+                                PeerIdentity peer = PeerIdentity.of(session);
+                                if (!judge.lets(session) || !roles.contains(peer.role())) {
+                                    connection.reject(peer);
+                                    var _ =
+                                            channel.eventLoop()
+                                                    .schedule(
+                                                            () -> cut(channel),
+                                                            REFUSAL_SECONDS,
+                                                            TimeUnit.SECONDS);
+                                } else if (connection.authenticate(peer)) {
+                                    cutWhenRevoked(channel, session, judge);
+                                } else {
+                                    cut(channel);
+                                }
+                                if (!peer.role().equals(PeerIdentity.AGENT)) {
+                                    return null;
+                                }
+                                var kept =
+                                        OF_AGENTS.computeIfAbsent(
+                                                peer, _ -> new InboundBufferLimiter.PeerUsage());
+                                InboundBufferLimiter frames =
+                                        bound(peer.toString(), kept, channel, http);
+                                frames.whenCut(connection::reportFlood);
+                                return frames;
+                            });
+                });
+    }
+
+    /** Closes it at once. {@code channel.close()} asks HTTP/2, which waits for open streams. */
+    static void cut(Channel channel) {
+        ChannelHandlerContext first = channel.pipeline().firstContext();
+        var _ = first == null ? channel.close() : first.close();
+    }
+
+    /** Who may stay. */
+    interface PeerCheck {
+        /** Whether this peer may call anything now. */
+        boolean lets(SSLSession session);
+
+        /** Whether a peer that was let in has been revoked since. */
+        boolean isRevoked(SSLSession session);
+
+        /** Rises whenever more is revoked. */
+        long version();
+    }
+
+    /** Who calls nothing is judged by no call: a revoked peer could go on sending what costs us time. */
+    private static void cutWhenRevoked(Channel channel, SSLSession session, PeerCheck judge) {
+        long[] judged = {judge.version()};
+        ScheduledFuture<?> looks =
+                channel.eventLoop()
+                        .scheduleWithFixedDelay(
+                                () -> {
+                                    long now = judge.version();
+                                    if (now != judged[0] && judge.isRevoked(session)) {
+                                        cut(channel);
+                                    }
+                                    judged[0] = now;
+                                },
+                                REFUSAL_SECONDS,
+                                REFUSAL_SECONDS,
+                                TimeUnit.SECONDS);
+        var _ = channel.closeFuture().addListener(_ -> looks.cancel(false));
+    }
+
+    /** Installs the limits on the memory that an agent takes. @return the handler to put between TLS and HTTP/2 */
+    private static InboundBufferLimiter bound(
+            String agent,
+            InboundBufferLimiter.PeerUsage kept,
+            Channel channel,
+            Http2Connection http) {
+        http.addListener(new Http2StreamLimiter(agent, kept, channel));
+        InboundBufferLimiter frames = new InboundBufferLimiter(agent, kept, http);
+        if (!OpenSsl.isAvailable()) {
+            channel.pipeline().addFirst(frames.tlsBacklog(channel));
+        }
+        channel.pipeline().addLast(frames.unsent(channel));
+        return frames;
+    }
+
+    /**
+     * Of a node that calls an agent: {@link InboundBufferLimiter} counts what that answers, {@link Http2StreamLimiter} its streams:
+     * it may push some of its own for as long as it has not acknowledged that we want none.
+     *
+     * @param agent for the log
+     */
+    static BoundedTlsNegotiator toAgent(String agent, SslContext context) {
+        InboundBufferLimiter.PeerUsage kept = new InboundBufferLimiter.PeerUsage();
+        Queue<Channel> open = new ConcurrentLinkedQueue<>();
+        return new BoundedTlsNegotiator(
+                InternalProtocolNegotiators.tls(context, null, null),
+                (channel, http) ->
+                        new HandshakeListener(
+                                new HandshakeMeter(null),
+                                _ -> {
+                                    makeRoom(agent, open, channel);
+                                    return bound(agent, kept, channel, http).ofAnswers();
+                                }));
+    }
+
+    /** gRPC connects anew when it is sent away, and leaves it to the peer to close the old connection. */
+    private static void makeRoom(String agent, Queue<Channel> open, Channel newest) {
+        open.add(newest);
+        var _ = newest.closeFuture().addListener(_ -> open.remove(newest));
+        Channel oldest = open.size() > MOST_TO_AGENT ? open.poll() : null;
+        if (oldest != null) {
+            COMPLAINTS.tell(
+                    "Closed a connection of "
+                            + agent
+                            + ": it keeps "
+                            + MOST_TO_AGENT
+                            + " newer ones open");
+            cut(oldest);
+        }
+    }
+
+    @Override
+    public AsciiString scheme() {
+        return tls.scheme();
+    }
+
+    @Override
+    public ChannelHandler newHandler(GrpcHttp2ConnectionHandler http) {
+        ChannelHandler negotiation = tls.newHandler(http);
+        return new ChannelInboundHandlerAdapter() {
+            @Override
+            public void handlerAdded(ChannelHandlerContext context) {
+                context.pipeline().addFirst(met.apply(context.channel(), http.connection()));
+                context.pipeline().replace(this, null, negotiation);
+            }
+        };
+    }
+
+    @Override
+    public void close() {
+        tls.close();
+    }
+}

@@ -1,0 +1,61 @@
+package io.holdfast.transport.tls;
+
+import java.util.List;
+import java.util.function.Consumer;
+import java.util.logging.Handler;
+import java.util.logging.Level;
+import java.util.logging.LogRecord;
+import java.util.logging.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Routes gRPC's log into ours. It tells of each bad frame of a peer, with a page of stack trace: here
+ * that is a line, and not more of them than {@link RefusalLogger} lets through.
+ */
+final class GrpcLogBridge extends Handler {
+    private static final org.slf4j.Logger log = LoggerFactory.getLogger(GrpcLogBridge.class);
+
+    /** gRPC's, and that of Ratis' own copy. Held, because the JDK forgets loggers that nobody holds. */
+    private static final List<Logger> LOGGERS =
+            List.of(
+                    Logger.getLogger("io.grpc"),
+                    Logger.getLogger("org.apache.ratis.thirdparty.io.grpc"));
+
+    private final Consumer<String> lines;
+
+    GrpcLogBridge(Consumer<String> lines) {
+        this.lines = lines;
+    }
+
+    /** Takes the place of the handler that writes everything to the standard error. */
+    static void install() {
+        GrpcLogBridge handler = new GrpcLogBridge(new RefusalLogger(log, System::nanoTime)::tell);
+        for (Logger logger : LOGGERS) {
+            logger.setUseParentHandlers(false);
+            logger.addHandler(handler);
+        }
+    }
+
+    @Override
+    public void publish(LogRecord said) {
+        if (said.getLevel().intValue() < Level.INFO.intValue()) {
+            return;
+        }
+        Throwable thrown = said.getThrown();
+        StringBuilder line = new StringBuilder("gRPC: ").append(said.getMessage());
+        if (thrown != null) {
+            line.append(": ").append(thrown);
+            if (thrown.getStackTrace().length > 0) {
+                line.append(" at ").append(thrown.getStackTrace()[0]);
+            }
+            log.debug("gRPC: {}", said.getMessage(), thrown);
+        }
+        lines.accept(line.toString());
+    }
+
+    @Override
+    public void flush() {}
+
+    @Override
+    public void close() {}
+}

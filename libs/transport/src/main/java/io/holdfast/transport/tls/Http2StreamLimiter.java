@@ -1,0 +1,45 @@
+package io.holdfast.transport.tls;
+
+import io.grpc.netty.shaded.io.netty.channel.Channel;
+import io.grpc.netty.shaded.io.netty.handler.codec.http2.Http2ConnectionAdapter;
+import io.grpc.netty.shaded.io.netty.handler.codec.http2.Http2Stream;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Counts the HTTP/2 streams of an agent. A call that is refused is over, but its stream stays, with all its headers,
+ * until the caller ends it, too. Whoever leaves too many loses the connection. For one connection.
+ */
+final class Http2StreamLimiter extends Http2ConnectionAdapter {
+    /** On all ports of a process; an agent's calls are far fewer, see {@link PeerAuthInterceptor#AGENT_CALLS}. */
+    static final int MOST = 512;
+
+    private static final RefusalLogger COMPLAINTS =
+            new RefusalLogger(LoggerFactory.getLogger(Http2StreamLimiter.class), System::nanoTime);
+
+    private final String peer;
+    private final InboundBufferLimiter.PeerUsage kept;
+    private final Channel channel;
+    private boolean over;
+
+    /** @param peer for the log */
+    Http2StreamLimiter(String peer, InboundBufferLimiter.PeerUsage kept, Channel channel) {
+        this.peer = peer;
+        this.kept = kept;
+        this.channel = channel;
+    }
+
+    @Override
+    public void onStreamAdded(Http2Stream stream) {
+        if (kept.streams().incrementAndGet() > MOST && !over) {
+            over = true;
+            COMPLAINTS.tell(
+                    "Closed a connection of " + peer + ": it has left " + MOST + " calls open");
+            BoundedTlsNegotiator.cut(channel);
+        }
+    }
+
+    @Override
+    public void onStreamRemoved(Http2Stream stream) {
+        kept.streams().decrementAndGet();
+    }
+}

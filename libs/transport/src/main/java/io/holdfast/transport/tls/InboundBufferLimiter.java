@@ -1,0 +1,396 @@
+package io.holdfast.transport.tls;
+
+import io.grpc.netty.shaded.io.netty.buffer.ByteBuf;
+import io.grpc.netty.shaded.io.netty.buffer.Unpooled;
+import io.grpc.netty.shaded.io.netty.channel.Channel;
+import io.grpc.netty.shaded.io.netty.channel.ChannelDuplexHandler;
+import io.grpc.netty.shaded.io.netty.channel.ChannelHandlerContext;
+import io.grpc.netty.shaded.io.netty.channel.ChannelPromise;
+import io.grpc.netty.shaded.io.netty.handler.codec.http2.Http2Connection;
+import io.grpc.netty.shaded.io.netty.handler.codec.http2.Http2ConnectionAdapter;
+import io.grpc.netty.shaded.io.netty.handler.codec.http2.Http2Stream;
+import java.nio.ByteBuffer;
+import java.util.HashMap;
+import java.util.Map;
+import java.util.concurrent.atomic.AtomicInteger;
+import java.util.concurrent.atomic.AtomicLong;
+import java.util.function.IntPredicate;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Limits the buffered input from an agent, between TLS and HTTP/2. What comes of a message stays in memory until somebody reads it,
+ * as one object for each DATA frame, which keeps the buffer that it came in. So whoever sends a message in frames of
+ * one byte, or each byte among many others, would fill a process' memory with little effort. Here the content of each
+ * DATA frame gets a buffer of its own ({@link UnpooledBuffers}), and counts for what it takes until it has been read ({@link UnparsedByteTracker}). Who keeps too
+ * much, or pads DATA, which no gRPC does, loses the connection.
+ *
+ * <p>What a peer is sent counts too, until the peer has taken it. gRPC waits with messages until there is room, but not
+ * with refusals, nor with answers to pings: whoever asks for them and reads none loses the connection. Messages that wait
+ * are counted by {@link OutboundBufferLimiter}, and dropped as soon as their stream is reset.
+ *
+ * <p>Settings, pings, windows, empty messages and whatever else carries none cost this process more than the peer. gRPC sends some
+ * for what it gets, and hardly any otherwise; so may a peer.
+ *
+ * <p>A peer also says how many bytes of headers it remembers, and gRPC then remembers as many of those that it sends: it
+ * is told no more than is usual. For one connection.
+ */
+final class InboundBufferLimiter extends ChannelDuplexHandler {
+    private static final RefusalLogger COMPLAINTS =
+            new RefusalLogger(
+                    LoggerFactory.getLogger(InboundBufferLimiter.class), System::nanoTime);
+
+    private static final int PREFACE_BYTES = 24;
+    private static final int HEADER_BYTES = 9;
+    private static final int DATA = 0;
+    private static final int HEADERS = 1;
+    private static final int RESET = 3;
+    private static final int RESET_BYTES = 4;
+    private static final int PING = 6;
+    private static final int PING_BYTES = 8;
+    private static final int ACK = 1;
+    private static final int SETTINGS = 4;
+    private static final int PADDED = 8;
+
+    /** A number of 16 bits, and its value of 32. */
+    private static final int SETTING_BYTES = 6;
+
+    /** In one frame. HTTP/2 has six; Netty keeps others in a map that is slow for numbers which a peer can choose. */
+    static final int MOST_SETTINGS = 16;
+
+    private static final int HEADER_TABLE_SIZE = 1;
+
+    /** What a side has that says nothing. Of less is made use at once, of more nobody need make any. */
+    private static final int MOST_HEADER_TABLE_BYTES = 4096;
+
+    /** HTTP/2 refuses longer frames when it sees their header. */
+    private static final int MAX_FRAME_BYTES = 16 << 10;
+
+    /** Frames without a message that a peer may send at once, beside one for each frame or KiB that it gets. */
+    static final int MOST_IDLE_FRAMES = 2_000;
+
+    /** How many of them it may send again in a second. */
+    private static final int IDLE_FRAMES_A_SECOND = 200;
+
+    /** What a stream takes beside its messages, with the longest headers. */
+    private static final int STREAM_BYTES = 2 * GrpcTls.MAX_HEADER_BYTES;
+
+    private final String peer;
+    private final PeerUsage kept;
+    private final Http2Connection http;
+    private final Map<Http2Stream, UnparsedByteTracker> unparsed = new HashMap<>();
+    private Runnable whenCut = () -> {};
+    private @Nullable ChannelPromise lastWrite;
+    private int stream;
+    private IntPredicate mayHaveHeaders = _ -> true;
+    private byte[] header = new byte[HEADER_BYTES];
+    private int headerRead;
+
+    /** Bytes that pass as they come: of the preface, or of a frame that is not DATA. */
+    private int passing;
+
+    private @Nullable ByteBuf content;
+    private boolean settings;
+    private boolean over;
+    private long idleFrames = MOST_IDLE_FRAMES;
+    private long filledNanos = System.nanoTime();
+
+    /** What a peer has made this process keep, on all its connections. Thread-safe. */
+    static final class PeerUsage {
+        /** Eight streams with the largest frame each, and a full window behind it. */
+        static final long MAX_BYTES = 104L << 20;
+
+        /** All calls of an agent with an answer on its way each, many times over. */
+        static final long MAX_UNREAD_BYTES = 16L << 20;
+
+        private final AtomicLong bytes = new AtomicLong();
+        private final AtomicLong unread = new AtomicLong();
+
+        private final AtomicInteger streams = new AtomicInteger();
+        private final AtomicInteger tlsRecords = new AtomicInteger();
+        private final OutboundBufferLimiter.Count unsent = new OutboundBufferLimiter.Count();
+
+        /** Open ones, see {@link Http2StreamLimiter}. */
+        AtomicInteger streams() {
+            return streams;
+        }
+
+        long bytes() {
+            return bytes.get();
+        }
+
+        /** What waits until the peer reads it. */
+        long unread() {
+            return unread.get();
+        }
+    }
+
+    /**
+     * For a new connection.
+     *
+     * @param peer for the log
+     */
+    InboundBufferLimiter(String peer, PeerUsage kept, Http2Connection http) {
+        this.peer = peer;
+        this.kept = kept;
+        this.http = http;
+        this.passing = http.isServer() ? PREFACE_BYTES : 0;
+        http.addListener(
+                new Http2ConnectionAdapter() {
+                    @Override
+                    public void onStreamRemoved(Http2Stream over) {
+                        UnparsedByteTracker was = unparsed.remove(over);
+                        letGoWhenWritten(was == null ? 0 : was.bytes());
+                    }
+                });
+    }
+
+    /** gRPC keeps a stream that is over until its end has been written, and the peer says when that is. */
+    private void letGoWhenWritten(long bytes) {
+        if (lastWrite == null || lastWrite.isDone()) {
+            kept.bytes.addAndGet(-bytes);
+        } else {
+            kept.bytes.addAndGet(STREAM_BYTES);
+            var _ = lastWrite.addListener(_ -> kept.bytes.addAndGet(-bytes - STREAM_BYTES));
+        }
+    }
+
+    /**
+     * Lets each answer on a connection have headers twice: at its beginning and at its end. HTTP/2 allows any number before
+     * an answer, and gRPC adds each to a text that it keeps.
+     *
+     * @return this
+     */
+    InboundBufferLimiter ofAnswers() {
+        Http2Connection.PropertyKey counted = http.newKey();
+        mayHaveHeaders =
+                id -> {
+                    Http2Stream answer = http.stream(id);
+                    if (answer == null) {
+                        return true; // it has ended, and nothing is kept
+                    }
+                    Integer before = answer.getProperty(counted);
+                    int now = before == null ? 1 : before + 1;
+                    answer.setProperty(counted, now);
+                    return now <= 2;
+                };
+        return this;
+    }
+
+    /** Has somebody told when the peer loses the connection for what it has sent. */
+    void whenCut(Runnable told) {
+        whenCut = told;
+    }
+
+    /** The handler to put between the JDK's TLS and the socket. */
+    TlsBacklogLimiter tlsBacklog(Channel channel) {
+        return new TlsBacklogLimiter(
+                kept.tlsRecords, () -> end(channel, "it does not read what TLS answers"));
+    }
+
+    /** What is to stand before gRPC's handler, on the way out. */
+    OutboundBufferLimiter unsent(Channel channel) {
+        return new OutboundBufferLimiter(kept.unsent, http, why -> end(channel, why));
+    }
+
+    @Override
+    public void channelRead(ChannelHandlerContext context, Object message) {
+        if (!(message instanceof ByteBuf in)) {
+            context.fireChannelRead(message);
+            return;
+        }
+        try {
+            while (in.isReadable() && !over && context.channel().isOpen()) {
+                if (passing > 0) {
+                    int some = Math.min(passing, in.readableBytes());
+                    passing -= some;
+                    context.fireChannelRead(in.readRetainedSlice(some));
+                } else if (content != null) {
+                    fill(context, content, in);
+                } else {
+                    header[headerRead++] = in.readByte();
+                    if (headerRead == HEADER_BYTES) {
+                        headerRead = 0;
+                        begin(context);
+                    }
+                }
+            }
+        } finally {
+            in.release();
+        }
+    }
+
+    /** A frame begins. Its header goes on by itself: HTTP/2 keeps nothing of it. */
+    private void begin(ChannelHandlerContext context) {
+        int length = (header[0] & 0xff) << 16 | (header[1] & 0xff) << 8 | header[2] & 0xff;
+        boolean data = header[3] == DATA;
+        stream = ByteBuffer.wrap(header).getInt(5) & Integer.MAX_VALUE;
+        if (header[3] == SETTINGS && length > MOST_SETTINGS * SETTING_BYTES) {
+            end(context, "it sends more than " + MOST_SETTINGS + " settings at once");
+            return;
+        }
+        if (data && (header[4] & PADDED) != 0) {
+            end(context, "it pads its messages");
+            return;
+        }
+        if (!mayCome(header[3], length)) {
+            end(context, "it sends settings, empty messages and such without end");
+            return;
+        }
+        if (header[3] == HEADERS && kept.bytes() > PeerUsage.MAX_BYTES) {
+            end(context, "it has left calls that take more than " + PeerUsage.MAX_BYTES + " bytes");
+            return;
+        }
+        if (header[3] == HEADERS && !mayHaveHeaders.test(stream)) {
+            end(context, "it answers one call with headers again and again");
+            return;
+        }
+        byte[] whole = header;
+        header = new byte[HEADER_BYTES];
+        context.fireChannelRead(Unpooled.wrappedBuffer(whole));
+        settings = whole[3] == SETTINGS;
+        if (!data && !settings || length == 0 || length > MAX_FRAME_BYTES) {
+            passing = length;
+            return;
+        }
+        content = UnpooledBuffers.buffer(length);
+    }
+
+    /** A call is answered by more frames than it begins with; one that is refused, by one alone. */
+    private boolean mayCome(int type, int length) {
+        if (type == DATA && length > 0) {
+            return true;
+        }
+        idleFrames -= type == HEADERS ? 2 : 1;
+        if (idleFrames < 0) {
+            long now = System.nanoTime();
+            long more = (now - filledNanos) / (1_000_000_000 / IDLE_FRAMES_A_SECOND);
+            idleFrames = Math.min(MOST_IDLE_FRAMES, more) - 1;
+            filledNanos = now;
+        }
+        return idleFrames >= 0;
+    }
+
+    private void fill(ChannelHandlerContext context, ByteBuf own, ByteBuf in) {
+        own.writeBytes(in, Math.min(own.writableBytes(), in.readableBytes()));
+        if (!own.isWritable()) {
+            content = null;
+            if (settings) {
+                boundHeaders(own);
+            } else if (!mayBeKept(own)) {
+                own.release();
+                end(
+                        context,
+                        "it has begun messages that take more than "
+                                + PeerUsage.MAX_BYTES
+                                + " bytes");
+                return;
+            }
+            context.fireChannelRead(own);
+        }
+    }
+
+    private boolean mayBeKept(ByteBuf data) {
+        Http2Stream of = stream == 0 ? null : http.stream(stream);
+        if (of == null) {
+            return true; // it has ended, and nothing is kept
+        }
+        UnparsedByteTracker rest = unparsed.computeIfAbsent(of, _ -> new UnparsedByteTracker());
+        letGo(of, rest);
+        if (kept.bytes() + data.readableBytes() + UnparsedByteTracker.EACH_BYTES
+                > PeerUsage.MAX_BYTES) {
+            unparsed.forEach(this::letGo);
+        }
+        long before = rest.bytes();
+        rest.add(data);
+        return kept.bytes.addAndGet(rest.bytes() - before) <= PeerUsage.MAX_BYTES;
+    }
+
+    private void letGo(Http2Stream of, UnparsedByteTracker rest) {
+        long before = rest.bytes();
+        rest.takenBut(http.local().flowController().unconsumedBytes(of));
+        kept.bytes.addAndGet(rest.bytes() - before);
+    }
+
+    private static void boundHeaders(ByteBuf settings) {
+        for (int at = 0; at + SETTING_BYTES <= settings.readableBytes(); at += SETTING_BYTES) {
+            if (settings.getUnsignedShort(at) == HEADER_TABLE_SIZE
+                    && settings.getUnsignedInt(at + 2) > MOST_HEADER_TABLE_BYTES) {
+                settings.setInt(at + 2, MOST_HEADER_TABLE_BYTES);
+            }
+        }
+    }
+
+    @Override
+    public void write(ChannelHandlerContext context, Object message, ChannelPromise promise) {
+        int bytes = message instanceof ByteBuf out ? out.readableBytes() : 0;
+        if (message instanceof ByteBuf out && !isAnswer(out)) {
+            idleFrames += 1 + (bytes >> 10);
+        }
+        if (message instanceof ByteBuf out && isReset(out)) {
+            int reset = out.getInt(out.readerIndex() + 5);
+            context.executor().execute(() -> drop(reset));
+        }
+        long cost = (long) bytes + UnparsedByteTracker.EACH_BYTES;
+        boolean tooMuch = kept.unread.addAndGet(cost) > PeerUsage.MAX_UNREAD_BYTES;
+        lastWrite = promise.unvoid().addListener(_ -> kept.unread.addAndGet(-cost));
+        var _ = context.write(message, lastWrite);
+        if (tooMuch) {
+            end(
+                    context,
+                    "it does not read what it asks for, of which "
+                            + PeerUsage.MAX_UNREAD_BYTES
+                            + " bytes wait");
+        }
+    }
+
+    /** HTTP/2 would keep all that waits on the stream until the reset has been written, and the peer says when that is. */
+    private void drop(int id) {
+        Http2Stream reset = http.stream(id);
+        // A part of a message may have looked like a reset.
+        if (reset != null && reset.isResetSent()) {
+            var _ = reset.close();
+        }
+    }
+
+    private static boolean isReset(ByteBuf frame) {
+        return frame.readableBytes() == HEADER_BYTES + RESET_BYTES
+                && frame.getByte(frame.readerIndex() + 3) == RESET;
+    }
+
+    /** Whether it only answers a frame without a message, or one for a call that is over. All else gives the peer reason for one: gRPC sends many pings. */
+    private static boolean isAnswer(ByteBuf frame) {
+        int start = frame.readerIndex();
+        return switch (frame.readableBytes()) {
+            case HEADER_BYTES, HEADER_BYTES + PING_BYTES ->
+                    (frame.getByte(start + 3) == SETTINGS || frame.getByte(start + 3) == PING)
+                            && (frame.getByte(start + 4) & ACK) != 0;
+            default -> isReset(frame);
+        };
+    }
+
+    private void end(ChannelHandlerContext context, String why) {
+        end(context.channel(), why);
+    }
+
+    private void end(Channel channel, String why) {
+        if (over) {
+            return;
+        }
+        over = true;
+        COMPLAINTS.tell("Closed a connection of " + peer + ": " + why);
+        whenCut.run();
+        BoundedTlsNegotiator.cut(channel);
+    }
+
+    @Override
+    public void handlerRemoved(ChannelHandlerContext context) {
+        unparsed.values().forEach(rest -> kept.bytes.addAndGet(-rest.bytes()));
+        unparsed.clear();
+        ByteBuf own = content;
+        if (own != null) {
+            content = null;
+            own.release();
+        }
+    }
+}

@@ -1,0 +1,106 @@
+package io.holdfast.transport.tls;
+
+import io.grpc.netty.shaded.io.netty.buffer.ByteBuf;
+import io.grpc.netty.shaded.io.netty.buffer.ByteBufHolder;
+import io.grpc.netty.shaded.io.netty.channel.ChannelHandlerContext;
+import io.grpc.netty.shaded.io.netty.channel.ChannelOutboundHandlerAdapter;
+import io.grpc.netty.shaded.io.netty.channel.ChannelPromise;
+import io.grpc.netty.shaded.io.netty.handler.codec.http2.Http2Connection;
+import io.grpc.netty.shaded.io.netty.handler.codec.http2.Http2ConnectionAdapter;
+import io.grpc.netty.shaded.io.netty.handler.codec.http2.Http2ConnectionHandler;
+import io.grpc.netty.shaded.io.netty.handler.codec.http2.Http2Error;
+import io.grpc.netty.shaded.io.netty.handler.codec.http2.Http2Stream;
+import java.util.concurrent.atomic.AtomicLong;
+import java.util.function.Consumer;
+
+/**
+ * Limits the messages that wait to be sent to an agent, between gRPC and HTTP/2. A message waits there until the agent opens its window,
+ * whatever has become of its call. So messages are counted here until they have left, and who lets more wait than its calls can have
+ * loses the connection. How long they wait does not matter: a line may stall. For one connection.
+ */
+final class OutboundBufferLimiter extends ChannelOutboundHandlerAdapter {
+    /** More than all reads that a storage allows an agent have on their way, with the largest frames. */
+    static final long MAX_BYTES = 192L << 20;
+
+    /** Each takes some hundred bytes of heap. An agent asks for 512 frames ahead on each read. */
+    static final long MAX_PARTS = 50_000;
+
+    /** A shorter part could keep many times its size in Netty's pool. */
+    private static final int POOLED_BYTES = 256 << 10;
+
+    private final Count count;
+    private final Http2Connection http;
+    private final Consumer<String> cut;
+
+    /** What waits for an agent, on all its connections. Thread-safe. */
+    static final class Count {
+        private final AtomicLong bytes = new AtomicLong();
+        private final AtomicLong parts = new AtomicLong();
+    }
+
+    /** @param cut ends the connection, for this reason */
+    OutboundBufferLimiter(Count count, Http2Connection http, Consumer<String> cut) {
+        this.count = count;
+        this.http = http;
+        this.cut = cut;
+    }
+
+    @Override
+    public void handlerAdded(ChannelHandlerContext context) {
+        if (http.isServer()) {
+            return;
+        }
+        http.addListener(
+                new Http2ConnectionAdapter() {
+                    @Override
+                    public void onStreamHalfClosed(Http2Stream stream) {
+                        if (stream.state() == Http2Stream.State.HALF_CLOSED_REMOTE) {
+                            context.executor().execute(() -> reset(context, stream.id()));
+                        }
+                    }
+                });
+    }
+
+    /** The agent has answered before it has taken the request. gRPC is done with the call, and would leave the rest waiting. */
+    private void reset(ChannelHandlerContext context, int stream) {
+        ChannelHandlerContext of = context.pipeline().context(Http2ConnectionHandler.class);
+        if (of != null && http.stream(stream) != null) {
+            var _ =
+                    ((Http2ConnectionHandler) of.handler())
+                            .resetStream(of, stream, Http2Error.CANCEL.code(), of.newPromise());
+            of.flush();
+        }
+    }
+
+    private static ByteBufHolder apart(ByteBufHolder part) {
+        ByteBuf pooled = part.content();
+        try {
+            return part.replace(UnpooledBuffers.buffer(pooled.readableBytes()).writeBytes(pooled));
+        } finally {
+            pooled.release();
+        }
+    }
+
+    @Override
+    public void write(ChannelHandlerContext context, Object command, ChannelPromise promise) {
+        if (!(command instanceof ByteBufHolder part)) {
+            var _ = context.write(command, promise);
+            return;
+        }
+        int size = part.content().readableBytes();
+        ByteBufHolder waiting = size < POOLED_BYTES ? apart(part) : part;
+        long bytes = count.bytes.addAndGet(size);
+        long parts = count.parts.incrementAndGet();
+        var _ =
+                context.write(
+                        waiting,
+                        promise.unvoid()
+                                .addListener(_ -> {
+                                    count.bytes.addAndGet(-size);
+                                    count.parts.decrementAndGet();
+                                }));
+        if (bytes > MAX_BYTES || parts > MAX_PARTS) {
+            cut.accept("it does not take %d messages of %d bytes in all".formatted(parts, bytes));
+        }
+    }
+}

@@ -1,0 +1,414 @@
+package io.holdfast.transport.tls;
+
+import io.grpc.Attributes;
+import io.grpc.Context;
+import io.grpc.Contexts;
+import io.grpc.ForwardingServerCall;
+import io.grpc.ForwardingServerCallListener;
+import io.grpc.Grpc;
+import io.grpc.Metadata;
+import io.grpc.ServerCall;
+import io.grpc.ServerCallHandler;
+import io.grpc.ServerInterceptor;
+import io.grpc.ServerTransportFilter;
+import io.grpc.Status;
+import io.grpc.StatusRuntimeException;
+import io.holdfast.agent.proto.v1.ErrorDetail;
+import io.holdfast.common.SecurityAlarms;
+import io.holdfast.transport.wire.RpcErrors;
+import java.net.SocketAddress;
+import java.security.cert.Certificate;
+import java.security.cert.CertificateException;
+import java.security.cert.X509Certificate;
+import java.time.InstantSource;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.function.Consumer;
+import javax.net.ssl.SSLPeerUnverifiedException;
+import javax.net.ssl.SSLSession;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Puts the caller's {@link PeerIdentity} into {@link PeerIdentity#CURRENT}, and refuses callers that
+ * have none, whose certificate is not valid at the time of the call or revoked, or whose role does not fit
+ * the service. Chains are verified once for each connection, revocations looked up for each message: a long
+ * call of a peer that is revoked ends with the next one, or with anybody's next call. One agent has at most
+ * {@value #AGENT_CALLS} calls open at a time, on all its connections.
+ */
+final class PeerAuthInterceptor implements ServerInterceptor {
+    private static final Logger log = LoggerFactory.getLogger(PeerAuthInterceptor.class);
+    private static final RefusalLogger COMPLAINTS = new RefusalLogger(log, System::nanoTime);
+    private static final Attributes.Key<Judged> JUDGED =
+            Attributes.Key.create("holdfast-judged-peer");
+
+    /** In a handler: those of its server. */
+    static final Context.Key<SecurityAlarms> ALARMS =
+            Context.keyWithDefault("holdfast-alarms", (_, _, _) -> {});
+
+    static final int AGENT_CALLS = 32;
+
+    private final TlsMaterial tls;
+    private final Map<String, Set<String>> rolesOfService;
+    private final SecurityAlarms alarms;
+
+    /** Open calls of each agent. */
+    private final Map<PeerIdentity, Integer> calls = new ConcurrentHashMap<>();
+
+    private final Set<Watched<?, ?>> ofAgents = ConcurrentHashMap.newKeySet();
+    private volatile long looked;
+
+    PeerAuthInterceptor(
+            TlsMaterial tls, Map<String, Set<String>> rolesOfService, SecurityAlarms alarms) {
+        this.alarms = alarms;
+        this.tls = tls;
+        this.rolesOfService = Map.copyOf(rolesOfService);
+    }
+
+    /** What a connection's certificates say: a peer, or why not. */
+    private record Judged(PeerVerifier.@Nullable Verified peer, String refusal) {}
+
+    /** Judges the certificates of each new connection. */
+    static ServerTransportFilter judging(TlsMaterial tls) {
+        return new ServerTransportFilter() {
+            @Override
+            public Attributes transportReady(Attributes transport) {
+                Judged judged =
+                        judge(
+                                tls.verifier(),
+                                tls.clock(),
+                                transport.get(Grpc.TRANSPORT_ATTR_SSL_SESSION));
+                SocketAddress from = transport.get(Grpc.TRANSPORT_ATTR_REMOTE_ADDR);
+                if (judged.peer() == null) {
+                    COMPLAINTS.tell("Connection from " + from + ": " + judged.refusal());
+                } else {
+                    log.debug("Connection from {}: {}", from, judged.peer().identity());
+                }
+                return transport.toBuilder().set(JUDGED, judged).build();
+            }
+        };
+    }
+
+    /** Whether the peer of a new connection may call anything: its certificate is valid now, and not revoked. */
+    static boolean lets(TlsMaterial tls, SSLSession session) {
+        Judged judged = judge(tls.verifier(), tls.clock(), session);
+        if (judged.peer() == null) {
+            return false;
+        }
+        try {
+            judged.peer().requireValidAt(tls.clock().instant());
+            judged.peer().requireNotRevoked(tls.revocations());
+            return true;
+        } catch (CertificateException e) {
+            return false;
+        }
+    }
+
+    /** Whether the certificate of a peer that was let in has been revoked since. */
+    static boolean isRevoked(TlsMaterial tls, SSLSession session) {
+        Judged judged = judge(tls.verifier(), tls.clock(), session);
+        try {
+            if (judged.peer() != null) {
+                judged.peer().requireNotRevoked(tls.revocations());
+            }
+            return false;
+        } catch (CertificateException e) {
+            return true;
+        }
+    }
+
+    private static Judged judge(
+            PeerVerifier verifier, InstantSource clock, @Nullable SSLSession session) {
+        if (session == null) {
+            return new Judged(null, "Refused a connection without TLS");
+        }
+        try {
+            List<X509Certificate> chain = new ArrayList<>();
+            for (Certificate certificate : session.getPeerCertificates()) {
+                chain.add((X509Certificate) certificate);
+            }
+            return new Judged(verifier.verify(chain, clock.instant()), "");
+        } catch (SSLPeerUnverifiedException e) {
+            return new Judged(null, "Refused a peer without certificate");
+        } catch (CertificateException e) {
+            return new Judged(null, String.valueOf(e.getMessage()));
+        }
+    }
+
+    @Override
+    public <A, B> ServerCall.Listener<A> interceptCall(
+            ServerCall<A, B> call, Metadata headers, ServerCallHandler<A, B> next) {
+        endRevoked();
+        PeerVerifier.Verified peer;
+        try {
+            peer = admit(call);
+        } catch (StatusRuntimeException e) {
+            COMPLAINTS.tell(
+                    call.getMethodDescriptor().getFullMethodName()
+                            + " from "
+                            + call.getAttributes().get(Grpc.TRANSPORT_ATTR_REMOTE_ADDR)
+                            + ": "
+                            + e.getStatus().getDescription());
+            call.close(e.getStatus(), e.getTrailers() == null ? new Metadata() : e.getTrailers());
+            return new ServerCall.Listener<>() {};
+        }
+        Watched<A, B> watched = new Watched<>(call, peer, tls, this::ended);
+        if (peer.identity().role().equals(PeerIdentity.AGENT)) {
+            ofAgents.add(watched);
+        }
+        try {
+            return watched.listen(
+                    Contexts.interceptCall(
+                            Context.current()
+                                    .withValues(
+                                            PeerIdentity.CURRENT, peer.identity(), ALARMS, alarms),
+                            watched,
+                            headers,
+                            next));
+        } catch (RuntimeException e) {
+            ended(watched);
+            throw e;
+        }
+    }
+
+    /** A message that never becomes whole must not outlive its sender's certificate. */
+    private void endRevoked() {
+        long now = tls.revocations().version();
+        if (looked != now) {
+            looked = now;
+            ofAgents.forEach(Watched::revoked);
+        }
+    }
+
+    private void ended(Watched<?, ?> call) {
+        ofAgents.remove(call);
+        ended(call.peer.identity());
+    }
+
+    /** Counts a call of an agent. @throws StatusRuntimeException UNAVAILABLE for one too many */
+    private void begun(PeerIdentity peer) {
+        if (!peer.role().equals(PeerIdentity.AGENT)) {
+            return;
+        }
+        int open = calls.merge(peer, 1, Integer::sum);
+        if (open > AGENT_CALLS) {
+            ended(peer);
+            throw RpcErrors.status(
+                    ErrorDetail.Code.UNAVAILABLE,
+                    "Agent " + peer.id() + " has " + AGENT_CALLS + " calls open, which is its part",
+                    "Try again when others have ended",
+                    null);
+        }
+    }
+
+    private void ended(PeerIdentity peer) {
+        calls.computeIfPresent(peer, (_, open) -> open > 1 ? open - 1 : null);
+    }
+
+    /** A call that ends when its peer is revoked. Its methods may be called from any thread. */
+    private static final class Watched<A, B>
+            extends ForwardingServerCall.SimpleForwardingServerCall<A, B> {
+        private final PeerVerifier.Verified peer;
+        private final TlsMaterial tls;
+        private final Consumer<Watched<?, ?>> atEnd;
+        private long judged;
+        private @Nullable StatusRuntimeException refused;
+        private boolean closed;
+
+        /** @param atEnd run once, when nothing more comes of the call */
+        Watched(
+                ServerCall<A, B> call,
+                PeerVerifier.Verified peer,
+                TlsMaterial tls,
+                Consumer<Watched<?, ?>> atEnd) {
+            super(call);
+            this.atEnd = atEnd;
+            this.peer = peer;
+            this.tls = tls;
+            this.judged = tls.revocations().version();
+        }
+
+        /** Closes the call when its peer was revoked since the last look. */
+        private synchronized @Nullable StatusRuntimeException revoked() {
+            if (refused != null) {
+                return refused;
+            }
+            long now = tls.revocations().version();
+            if (now == judged) {
+                return null;
+            }
+            try {
+                peer.requireNotRevoked(tls.revocations());
+                judged = now;
+                return null;
+            } catch (CertificateException e) {
+                StatusRuntimeException refusal = unauthorized(String.valueOf(e.getMessage()));
+                refused = refusal;
+                COMPLAINTS.tell(
+                        getMethodDescriptor().getFullMethodName() + " ends: " + e.getMessage());
+                closeWith(refusal);
+                return refusal;
+            }
+        }
+
+        void closeWith(StatusRuntimeException refusal) {
+            Metadata trailers = refusal.getTrailers();
+            close(refusal.getStatus(), trailers == null ? new Metadata() : trailers);
+        }
+
+        @Override
+        public synchronized void sendHeaders(Metadata headers) {
+            if (!closed) {
+                super.sendHeaders(headers);
+            }
+        }
+
+        @Override
+        public synchronized void sendMessage(B message) {
+            StatusRuntimeException refusal = revoked();
+            if (refusal != null) {
+                throw refusal;
+            }
+            super.sendMessage(message);
+        }
+
+        @Override
+        public synchronized void close(Status status, Metadata trailers) {
+            if (!closed) {
+                closed = true;
+                super.close(status, trailers);
+            }
+        }
+
+        /** After an Error gRPC may not tell that the call has ended, and it would keep its places. Memory outside the heap runs out by one. */
+        private static void hear(Runnable event) {
+            try {
+                event.run();
+            } catch (Error e) {
+                throw new IllegalStateException(e);
+            }
+        }
+
+        ServerCall.Listener<A> listen(ServerCall.Listener<A> listener) {
+            return new ForwardingServerCallListener.SimpleForwardingServerCallListener<>(listener) {
+                private boolean over;
+
+                @Override
+                public void onMessage(A message) {
+                    if (over) {
+                        return;
+                    }
+                    if (revoked() != null) {
+                        over = true;
+                        super.onCancel();
+                        return;
+                    }
+                    hear(() -> super.onMessage(message));
+                }
+
+                @Override
+                public void onHalfClose() {
+                    if (!over) {
+                        hear(super::onHalfClose);
+                    }
+                }
+
+                @Override
+                public void onReady() {
+                    if (!over) {
+                        hear(super::onReady);
+                    }
+                }
+
+                @Override
+                public void onCancel() {
+                    atEnd.accept(Watched.this);
+                    if (!over) {
+                        super.onCancel();
+                    }
+                }
+
+                @Override
+                public void onComplete() {
+                    atEnd.accept(Watched.this);
+                    if (!over) {
+                        super.onComplete();
+                    }
+                }
+            };
+        }
+    }
+
+    private PeerVerifier.Verified admit(ServerCall<?, ?> call) {
+        Judged judged = call.getAttributes().get(JUDGED);
+        if (judged == null || judged.peer() == null) {
+            throw unauthorized(judged == null ? "Refused an unjudged peer" : judged.refusal());
+        }
+        PeerVerifier.Verified verified = judged.peer();
+        try {
+            verified.requireValidAt(tls.clock().instant());
+            verified.requireNotRevoked(tls.revocations());
+        } catch (CertificateException e) {
+            throw unauthorized(String.valueOf(e.getMessage()));
+        }
+        PeerIdentity peer = verified.identity();
+        String service = String.valueOf(call.getMethodDescriptor().getServiceName());
+        Set<String> roles = rolesOfService.getOrDefault(service, Set.of());
+        if (!roles.contains(peer.role()) && peer.role().equals(PeerIdentity.REHEARSAL)) {
+            throw RpcErrors.status(
+                    ErrorDetail.Code.REHEARSAL,
+                    "Refused " + peer + ": service " + service + " is production's, for " + roles,
+                    "A rehearsal talks to its own sandbox alone",
+                    null);
+        }
+        if (!roles.contains(peer.role())) {
+            throw forbidden(
+                    peer,
+                    "Refused " + peer + ": service " + service + " is for roles " + roles,
+                    alarms);
+        }
+        if (peer.role().equals(PeerIdentity.OPERATOR) && !verified.rights().isAdministrator()) {
+            // Catalogs and storages know no scopes.
+            throw unauthorized(
+                    "Refused "
+                            + peer
+                            + ": of operators, service "
+                            + service
+                            + " is for administrators");
+        }
+        if (peer.role().equals(PeerIdentity.AGENT) && !tls.revocations().isCurrent()) {
+            throw RpcErrors.status(
+                    ErrorDetail.Code.UNAVAILABLE,
+                    tls.identity().subject()
+                            + " has not read the cluster's record since it started, and cannot know"
+                            + " whether "
+                            + peer.subject()
+                            + " is revoked",
+                    "Try again in a moment",
+                    null);
+        }
+        begun(peer);
+        return verified;
+    }
+
+    /** The refusal of a call that is not for the peer's role. No honest agent makes one. */
+    static StatusRuntimeException forbidden(
+            PeerIdentity peer, String message, SecurityAlarms alarms) {
+        if (peer.role().equals(PeerIdentity.AGENT)) {
+            alarms.raise(peer.uri(), SecurityAlarms.REQUEST, message);
+        }
+        return unauthorized(message);
+    }
+
+    private static StatusRuntimeException unauthorized(String message) {
+        return RpcErrors.status(
+                ErrorDetail.Code.UNAUTHORIZED,
+                message,
+                "Use a valid certificate of this cluster in a fitting role",
+                null);
+    }
+}

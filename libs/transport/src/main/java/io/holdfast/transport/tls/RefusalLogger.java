@@ -1,0 +1,41 @@
+package io.holdfast.transport.tls;
+
+import io.github.bucket4j.Bucket;
+import io.holdfast.common.LogSanitizer;
+import io.holdfast.common.TokenBuckets;
+import java.time.Duration;
+import java.util.concurrent.atomic.AtomicLong;
+import java.util.function.LongSupplier;
+import org.slf4j.Logger;
+
+/**
+ * Logs refused peers at a limited rate, so that outsiders cannot fill a disk. What is left out is counted, and told with the next line.
+ * Thread-safe.
+ */
+final class RefusalLogger {
+    /** Longest line, in characters; what strangers say of themselves is part of it. */
+    static final int MAX_CHARS = 500;
+
+    private static final int BURST = 20;
+
+    private final Logger log;
+    private final Bucket lines;
+    private final AtomicLong suppressed = new AtomicLong();
+
+    RefusalLogger(Logger log, LongSupplier nanoClock) {
+        this.log = log;
+        this.lines = TokenBuckets.full(BURST, Duration.ofSeconds(1), nanoClock);
+    }
+
+    void tell(String line) {
+        if (!lines.tryConsume(1)) {
+            suppressed.incrementAndGet();
+            return;
+        }
+        long before = suppressed.getAndSet(0);
+        log.warn(
+                "{}{}",
+                LogSanitizer.of(line, MAX_CHARS),
+                before == 0 ? "" : " (and " + before + " more before it)");
+    }
+}

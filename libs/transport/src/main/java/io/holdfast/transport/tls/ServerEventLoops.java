@@ -1,0 +1,87 @@
+package io.holdfast.transport.tls;
+
+import io.grpc.netty.shaded.io.grpc.netty.NettyServerBuilder;
+import io.grpc.netty.shaded.io.netty.channel.Channel;
+import io.grpc.netty.shaded.io.netty.channel.ChannelHandlerContext;
+import io.grpc.netty.shaded.io.netty.channel.ChannelInboundHandlerAdapter;
+import io.grpc.netty.shaded.io.netty.channel.EventLoopGroup;
+import io.grpc.netty.shaded.io.netty.channel.IoHandlerFactory;
+import io.grpc.netty.shaded.io.netty.channel.MultiThreadIoEventLoopGroup;
+import io.grpc.netty.shaded.io.netty.channel.ServerChannel;
+import io.grpc.netty.shaded.io.netty.channel.epoll.Epoll;
+import io.grpc.netty.shaded.io.netty.channel.epoll.EpollIoHandler;
+import io.grpc.netty.shaded.io.netty.channel.epoll.EpollServerSocketChannel;
+import io.grpc.netty.shaded.io.netty.channel.nio.NioIoHandler;
+import io.grpc.netty.shaded.io.netty.channel.socket.nio.NioServerSocketChannel;
+import io.grpc.netty.shaded.io.netty.util.AttributeKey;
+import io.grpc.netty.shaded.io.netty.util.concurrent.DefaultThreadFactory;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The threads of all gRPC servers of this process, and their sockets, which ask a {@link ConnectionLimiter} before anything is made
+ * for a new connection. gRPC lets nobody near its own.
+ */
+final class ServerEventLoops {
+    /** Set on every accepted channel. */
+    static final AttributeKey<ConnectionLimiter.Connection> CONNECTION =
+            AttributeKey.valueOf("holdfast.connection");
+
+    private static final EventLoopGroup ACCEPT = group(1, "grpc-accept");
+
+    /** As many as gRPC would take. */
+    private static final EventLoopGroup SERVE = group(0, "grpc-serve");
+
+    /** Of servers that no agent may call: whatever agents make the others do, nodes hear each other. */
+    private static final EventLoopGroup MEMBERS = group(0, "grpc-members");
+
+    private ServerEventLoops() {}
+
+    private static EventLoopGroup group(int threads, String name) {
+        IoHandlerFactory io =
+                Epoll.isAvailable() ? EpollIoHandler.newFactory() : NioIoHandler.newFactory();
+        return new MultiThreadIoEventLoopGroup(threads, new DefaultThreadFactory(name, true), io);
+    }
+
+    static NettyServerBuilder in(NettyServerBuilder builder, boolean forAgents) {
+        return builder.bossEventLoopGroup(ACCEPT)
+                .workerEventLoopGroup(forAgents ? SERVE : MEMBERS)
+                .channelFactory(ServerEventLoops::listener);
+    }
+
+    private static ServerChannel listener() {
+        ServerChannel listener =
+                Epoll.isAvailable() ? new EpollServerSocketChannel() : new NioServerSocketChannel();
+        listener.pipeline().addFirst(new Acceptor());
+        return listener;
+    }
+
+    /** Asks the port's {@link ConnectionLimiter} about each new connection, before its pipeline is built. */
+    private static final class Acceptor extends ChannelInboundHandlerAdapter {
+        private @Nullable ConnectionLimiter limiter;
+
+        @Override
+        public void channelRead(ChannelHandlerContext context, Object accepted) {
+            if (limiter == null) {
+                ConnectionLimiter made =
+                        ConnectionLimiter.of(
+                                context.channel().localAddress(), ConnectionLimiter.MAX_PENDING);
+                var _ = context.channel().closeFuture().addListener(_ -> made.close());
+                limiter = made;
+            }
+            Channel channel = (Channel) accepted;
+            ConnectionLimiter.Connection connection =
+                    limiter.accept(
+                            channel.remoteAddress(),
+                            () ->
+                                    channel.eventLoop()
+                                            .execute(() -> BoundedTlsNegotiator.cut(channel)));
+            if (connection == null) {
+                channel.unsafe().closeForcibly();
+                return;
+            }
+            channel.attr(CONNECTION).set(connection);
+            var _ = channel.closeFuture().addListener(_ -> connection.release());
+            context.fireChannelRead(channel);
+        }
+    }
+}

@@ -1,0 +1,44 @@
+package io.holdfast.web.http;
+
+import com.google.common.cache.CacheBuilder;
+import com.google.common.util.concurrent.Uninterruptibles;
+import io.holdfast.node.api.ApiException;
+import java.time.Duration;
+import java.util.Map;
+import java.util.concurrent.Semaphore;
+
+/** Limits each user's concurrent requests whose responses may take many megabytes of heap. Thread-safe. */
+public final class LargeResponseLimiter {
+    public static final int EACH = 3;
+
+    private final Duration patience;
+    private final Map<String, Semaphore> free =
+            CacheBuilder.newBuilder().weakValues().<String, Semaphore>build().asMap();
+
+    /** Closed once, when the answer is made. */
+    public interface Permit extends AutoCloseable {
+        @Override
+        void close();
+    }
+
+    /** With the time for which a further request waits. */
+    public LargeResponseLimiter(Duration patience) {
+        this.patience = patience;
+    }
+
+    /**
+     * Waits for one.
+     *
+     * @throws ApiException UNAVAILABLE when none comes
+     */
+    public Permit take(String person) {
+        Semaphore own = free.computeIfAbsent(person, _ -> new Semaphore(EACH, true));
+        if (!Uninterruptibles.tryAcquireUninterruptibly(own, patience)) {
+            throw new ApiException(
+                    ApiException.Kind.UNAVAILABLE,
+                    "This node still works at " + EACH + " other requests of yours.",
+                    "Ask again in a moment.");
+        }
+        return own::release;
+    }
+}

@@ -1,0 +1,81 @@
+package io.holdfast.web.http;
+
+import io.netty.buffer.ByteBuf;
+import io.netty.channel.ChannelHandlerContext;
+import io.netty.channel.ChannelInboundHandlerAdapter;
+import io.netty.channel.ChannelPipeline;
+import io.netty.handler.codec.http.HttpRequest;
+import io.netty.handler.codec.http.HttpServerCodec;
+import io.netty.handler.codec.http.HttpUtil;
+
+/**
+ * Cuts a connection on which the head of a request has more than {@value #MOST} parts: headers, cookies, media types, fields
+ * of the query. Each becomes objects of a hundred bytes and more, however short it is, so a bound on bytes is none on memory.
+ * They are counted before the HTTP codec, which keeps what it has of a head that never ends. For one connection.
+ */
+public final class RequestHeaderLimiter extends ChannelInboundHandlerAdapter {
+    /** A browser sends some fifty, and a form in the query as many again. */
+    private static final int MOST = 400;
+
+    private int parts;
+
+    /** Bytes of a body that are yet to come. */
+    private long body;
+
+    private RequestHeaderLimiter() {}
+
+    /** Stands around the HTTP codec of a connection. */
+    public static void bound(ChannelPipeline pipeline) {
+        String codec = pipeline.context(HttpServerCodec.class).name();
+        RequestHeaderLimiter head = new RequestHeaderLimiter();
+        pipeline.addBefore(codec, null, head).addAfter(codec, null, head.new End());
+    }
+
+    /** Hands a head on line by line, so that the codec tells where it ends. */
+    @Override
+    public void channelRead(ChannelHandlerContext context, Object message) {
+        ByteBuf read = (ByteBuf) message;
+        try {
+            while (read.isReadable() && context.channel().isOpen()) {
+                int bytes = body > 0 ? ofBody(read) : ofLine(read);
+                if (parts > MOST) {
+                    HttpConnections.cut(context.channel());
+                    return;
+                }
+                context.fireChannelRead(read.readRetainedSlice(bytes));
+            }
+        } finally {
+            read.release();
+        }
+    }
+
+    private int ofBody(ByteBuf read) {
+        int bytes = (int) Math.min(body, read.readableBytes());
+        body -= bytes;
+        return bytes;
+    }
+
+    private int ofLine(ByteBuf read) {
+        int bytes = 0;
+        byte last = 0;
+        while (last != '\n' && bytes < read.readableBytes()) {
+            last = read.getByte(read.readerIndex() + bytes++);
+            if (last == '\n' || last == '&' || last == ';' || last == ',') {
+                parts++;
+            }
+        }
+        return bytes;
+    }
+
+    /** Sees the end of each head. */
+    private final class End extends ChannelInboundHandlerAdapter {
+        @Override
+        public void channelRead(ChannelHandlerContext context, Object message) {
+            if (message instanceof HttpRequest request && request.decoderResult().isSuccess()) {
+                parts = 0;
+                body = HttpUtil.getContentLength(request, 0L);
+            }
+            context.fireChannelRead(message);
+        }
+    }
+}

@@ -1,0 +1,124 @@
+package io.holdfast.web.http;
+
+import io.holdfast.transport.tls.ConnectionLimiter;
+import io.netty.buffer.ByteBuf;
+import io.netty.channel.Channel;
+import io.netty.channel.ChannelHandlerContext;
+import io.netty.channel.ChannelInboundHandlerAdapter;
+import io.netty.handler.ssl.SslHandler;
+import java.nio.ByteBuffer;
+import java.util.concurrent.TimeUnit;
+
+/**
+ * Limits the work that the JDK's TLS does by itself at a port that needs no client certificate. One record can hold three
+ * thousand KeyUpdates, which take 50 ms and queue as many answers. So TLS gets one record at a time, and a peer that sends more
+ * than a few without content is cut, and its address is charged. For one connection.
+ */
+public final class TlsRecordLimiter extends ChannelInboundHandlerAdapter {
+    /** Before a connection has authenticated: many times what a handshake and a sign-in take. */
+    static final int MAX_ANONYMOUS_RECORDS = 256;
+
+    /** Of records without content: enough for the end of the handshake, close_notify and a few KeyUpdates. */
+    private static final int MAX_EMPTY_BYTES = 512;
+
+    /** A record without content counts as at least this many bytes. */
+    private static final int MIN_EMPTY_BYTES = 64;
+
+    /** What the address is charged for a cut: twice the worst record. */
+    private static final long PENALTY_NANOS = TimeUnit.MILLISECONDS.toNanos(100);
+
+    private static final int HEADER_BYTES = 5;
+    private static final int FIRST_TYPE = 20;
+    private static final int LAST_TYPE = 23;
+    private static final int VERSION = 3;
+
+    private final SslHandler tls;
+    private final ConnectionLimiter.Connection connection;
+    private final ByteBuffer header = ByteBuffer.allocate(HEADER_BYTES);
+
+    /** Bytes that the current record lacks, once its header is whole. */
+    private int left;
+
+    private long record = 1;
+    private int emptyBytes;
+    private boolean content;
+
+    private TlsRecordLimiter(Channel channel) {
+        this.tls = channel.pipeline().get(SslHandler.class);
+        this.connection = HttpConnections.of(channel);
+    }
+
+    /** Installs the handlers before and behind the TLS of a connection. */
+    public static void bound(Channel channel) {
+        String tls = channel.pipeline().context(SslHandler.class).name();
+        TlsRecordLimiter records = new TlsRecordLimiter(channel);
+        channel.pipeline().addBefore(tls, null, records).addAfter(tls, null, records.new Content());
+    }
+
+    @Override
+    public void channelRead(ChannelHandlerContext context, Object message) {
+        ByteBuf read = (ByteBuf) message;
+        try {
+            while (read.isReadable() && context.channel().isOpen()) {
+                pass(context, read);
+            }
+        } finally {
+            read.release();
+        }
+    }
+
+    /** Hands on what has arrived of one record. */
+    private void pass(ChannelHandlerContext context, ByteBuf read) {
+        int bytes = 0;
+        while (header.hasRemaining() && bytes < read.readableBytes()) {
+            header.put(read.getByte(read.readerIndex() + bytes++));
+            left = header.hasRemaining() ? 0 : length();
+        }
+        if (!header.hasRemaining() && !mayGoOn()) {
+            HttpConnections.cut(context.channel());
+            return;
+        }
+        int some = Math.min(left, read.readableBytes() - bytes);
+        left -= some;
+        context.fireChannelRead(read.readRetainedSlice(bytes + some));
+        if (!header.hasRemaining() && left == 0) {
+            ended(context.channel());
+        }
+    }
+
+    private int length() {
+        return header.getChar(3);
+    }
+
+    private boolean mayGoOn() {
+        // Netty would find the end of any other record elsewhere than this class.
+        if (header.get(0) < FIRST_TYPE || header.get(0) > LAST_TYPE || header.get(1) != VERSION) {
+            return false;
+        }
+        return connection.isAuthenticated()
+                || (record <= MAX_ANONYMOUS_RECORDS && connection.mayRead());
+    }
+
+    /** The record that ends the handshake counts, too: KeyUpdates may follow in it, even if the handshake then fails. */
+    private void ended(Channel channel) {
+        if (!content && record > 1 && tls.handshakeFuture().isDone()) {
+            emptyBytes += Math.max(MIN_EMPTY_BYTES, length());
+            if (emptyBytes > MAX_EMPTY_BYTES) {
+                connection.chargeCpu(PENALTY_NANOS);
+                HttpConnections.cut(channel);
+            }
+        }
+        header.clear();
+        content = false;
+        record++;
+    }
+
+    /** Notes whether TLS has found content in the current record. */
+    private final class Content extends ChannelInboundHandlerAdapter {
+        @Override
+        public void channelRead(ChannelHandlerContext context, Object message) {
+            content |= message instanceof ByteBuf plain && plain.isReadable();
+            context.fireChannelRead(message);
+        }
+    }
+}

@@ -1,0 +1,64 @@
+package io.holdfast.web.model;
+
+import com.google.common.base.CharMatcher;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
+
+/** A bar chart of days, in which height shows how good each day was. Pure. */
+public final class DailyStatusChart {
+    /** How many days a strip has in a list. */
+    public static final int DAYS = 28;
+
+    /** From one bar to the next. */
+    public static final int STEP = 6;
+
+    private DailyStatusChart() {}
+
+    /** The kinds of days, by their {@link io.holdfast.node.api.Outcomes#letter}. */
+    public enum Day {
+        BOTH('b', "f-good", " 0h4v18h-4z", "copied to both sites"),
+        ONE('l', "f-warn", " 7h4v11h-4z", "at one site"),
+        FAILED('f', "f-bad", " 12h4v6h-4z", "failed"),
+        MISSED('m', "s-bad", ".5 12.5h3v5h-3z", "missed"),
+        NONE('n', "f-none", " 16h4v2h-4z", "none planned");
+
+        private final char letter;
+        private final String look;
+        private final String shape;
+        private final String words;
+
+        Day(char letter, String look, String shape, String words) {
+            this.letter = letter;
+            this.look = look;
+            this.shape = shape;
+            this.words = words;
+        }
+
+        /** Its class in the stylesheet. */
+        public String look() {
+            return look;
+        }
+
+        /** All days of this kind as one path of SVG: fifty strips must not make a page large. */
+        public String path(String days) {
+            StringBuilder path = new StringBuilder();
+            for (int i = days.indexOf(letter); i >= 0; i = days.indexOf(letter, i + 1)) {
+                path.append('M').append(i * STEP).append(shape);
+            }
+            return path.toString();
+        }
+    }
+
+    /** The last {@value #DAYS} of them. */
+    public static String recent(String days) {
+        return days.substring(Math.max(0, days.length() - DAYS));
+    }
+
+    /** What it shows, in words. */
+    public static String label(String days) {
+        return Stream.of(Day.values())
+                .filter(day -> days.indexOf(day.letter) >= 0)
+                .map(day -> CharMatcher.is(day.letter).countIn(days) + " " + day.words)
+                .collect(Collectors.joining(", ", "Last " + days.length() + " days: ", ""));
+    }
+}

@@ -1,0 +1,98 @@
+package io.holdfast.web.model;
+
+import io.holdfast.node.api.JobSearchApi.Row;
+import io.holdfast.node.api.JobView;
+import io.holdfast.web.page.PageFormat;
+
+/** The texts that lists and pages show for a job. Pure. */
+public final class JobLabels {
+    private static final int BRIEF = 90;
+
+    private JobLabels() {}
+
+    /** Whether it has not ended. */
+    public static boolean runs(Row job) {
+        return job.outcome().equals("running");
+    }
+
+    /** {@code full backup}, {@code restore}. */
+    public static String kind(Row job) {
+        return (job.level() + " " + job.kind()).strip();
+    }
+
+    /** Of its badge. */
+    public static String tone(Row job) {
+        return switch (job.outcome()) {
+            case "running" -> "live";
+            case "failed" -> "bad";
+            case "one-site", "cancelled" -> "warn";
+            case "done" -> job.warnings() == 0 ? "good" : "warn";
+            case "both-sites" -> "good";
+            default -> "";
+        };
+    }
+
+    /** On its badge. */
+    public static String outcome(Row job) {
+        return switch (job.outcome()) {
+            case "both-sites" -> "copied to both sites";
+            case "one-site" -> "at one site only";
+            default -> job.outcome();
+        };
+    }
+
+    /** How it stands, in a sentence. */
+    public static String title(Row job) {
+        return switch (job.kind()) {
+                    case "backup" -> "Backup of ";
+                    case "restore" -> "Restore to ";
+                    default -> "Dry run of a restore to ";
+                }
+                + job.clientName()
+                + switch (job.outcome()) {
+                    case "both-sites" -> " was copied to both sites";
+                    case "one-site" -> " is done, and at one site only";
+                    case "failed" -> " failed";
+                    case "cancelled" -> " was cancelled";
+                    case "moved" -> " goes on at the other site";
+                    case "expired" -> " has expired";
+                    case "done" -> job.warnings() == 0 ? " is done" : " is done, with warnings";
+                    default -> " is running";
+                };
+    }
+
+    /** A few words more: how far it is, or the beginning of what went wrong. */
+    public static String note(Row job) {
+        if (runs(job)) {
+            return howFar(job);
+        }
+        if (job.message().isEmpty()) {
+            return job.warnings() == 0 ? "" : PageFormat.count(job.warnings(), "warning");
+        }
+        return brief(job.message());
+    }
+
+    /** The beginning of a long text. */
+    public static String brief(String text) {
+        return text.length() > BRIEF ? text.substring(0, BRIEF) + "…" : text;
+    }
+
+    private static String howFar(Row job) {
+        JobView.Progress progress = job.progress();
+        if (progress == null) {
+            return "No word from its agent yet";
+        }
+        if (progress.phase().startsWith(JobView.Progress.WAITS)) {
+            return "It " + brief(progress.phase());
+        }
+        Double part = job.part();
+        if (part == null || part < 0.02) {
+            return PageFormat.count(progress.files(), "file") + " so far";
+        }
+        return "About "
+                + (int) (part * 100)
+                + " %, "
+                + PageFormat.span(Math.ceil(progress.seconds() * (1 - part) / part))
+                + " left";
+    }
+}

@@ -1,0 +1,128 @@
+package io.holdfast.web.model;
+
+import io.holdfast.common.PathEscaper;
+import io.holdfast.node.api.ApiException;
+import io.holdfast.node.api.PieceView;
+import io.holdfast.standard.ClientResource;
+import io.holdfast.standard.Identifier;
+import io.holdfast.web.page.PageLinks;
+import java.time.Instant;
+import java.time.ZoneId;
+import java.time.format.DateTimeFormatter;
+import java.util.List;
+import java.util.Locale;
+import java.util.stream.Collectors;
+
+/**
+ * The paths selected for a restore. Paths are spelled as {@link PathEscaper} does it, so any name travels through a form unchanged. Pure.
+ *
+ * @param folder absolute, as it was on the client; of a backup of one file, the folder that this was in
+ * @param names paths below that folder; none for all of it
+ */
+public record RestoreSelection(PieceView piece, String folder, List<String> names) {
+    private static final DateTimeFormatter STAMP =
+            DateTimeFormatter.ofPattern("uuuuMMdd-HHmmss", Locale.ROOT)
+                    .withZone(ZoneId.systemDefault());
+
+    /** @throws ApiException USAGE when the folder is outside of the backup */
+    public RestoreSelection {
+        names = List.copyOf(names);
+        boolean isRoot = names.size() == 1 && join(folder, names.getFirst()).equals(piece.root());
+        if (names.contains("") || !isRoot && !ClientResource.isIn(folder, piece.root())) {
+            throw new ApiException(
+                    ApiException.Kind.USAGE,
+                    folder + " is not in this backup, which is of " + piece.root() + ".",
+                    "Choose another backup or path.");
+        }
+    }
+
+    /** What the restore with this output restores. */
+    static RestoreSelection of(PieceView piece, Identifier output) {
+        String folder =
+                output.param("from").map(from -> join(piece.root(), from)).orElse(piece.root());
+        return new RestoreSelection(
+                piece,
+                folder,
+                output.params().stream()
+                        .filter(param ->
+                                param instanceof Identifier.Param.KeyValue pair
+                                        && pair.key().equals("include"))
+                        .map(param -> below(folder, join(piece.root(), param.value())))
+                        .toList());
+    }
+
+    /** A path in a folder. */
+    public static String join(String folder, String name) {
+        return folder.endsWith("/") ? folder + name : folder + "/" + name;
+    }
+
+    /** The folder that an absolute path is in. */
+    public static String parent(String path) {
+        return path.substring(0, Math.max(1, path.lastIndexOf('/')));
+    }
+
+    /** The last name of a path. */
+    public static String name(String path) {
+        return path.equals("/") ? path : path.substring(path.lastIndexOf('/') + 1);
+    }
+
+    /** A path from a folder on; empty when it is not below it. */
+    public static String below(String folder, String path) {
+        String above = join(folder, "");
+        return path.startsWith(above) ? path.substring(above.length()) : "";
+    }
+
+    /** The one path that was chosen, or else the folder. */
+    public String path() {
+        return names.size() == 1 ? join(folder, names.getFirst()) : folder;
+    }
+
+    /** For a sentence. */
+    public String what() {
+        return names.size() > 1 ? names.size() + " items of " + folder : path();
+    }
+
+    /** A new folder near the original. */
+    public String beside(Instant now) {
+        RestoreSelection near = inPlace();
+        String fresh = "restored-" + STAMP.format(now);
+        return near.names.isEmpty() && !near.folder.equals("/")
+                ? near.folder + "-" + fresh
+                : join(near.folder, fresh);
+    }
+
+    /** The same from a folder that can be a target: a target is plain text, so it must have no spelled bytes. */
+    public RestoreSelection inPlace() {
+        if (PathEscaper.readings(below(piece.root(), folder)).size() == 1) {
+            return this;
+        }
+        String own = name(folder);
+        return new RestoreSelection(
+                        piece,
+                        parent(folder),
+                        names.isEmpty()
+                                ? List.of(own)
+                                : names.stream().map(name -> join(own, name)).toList())
+                .inPlace();
+    }
+
+    /** Absolute; none for the whole folder. */
+    List<String> paths() {
+        return names.stream().map(name -> join(folder, name)).toList();
+    }
+
+    /** The page on which it was chosen. */
+    public String browseLink() {
+        return PageLinks.to("/restore", "piece", piece.piece(), "path", path());
+    }
+
+    /** The page that asks where to. Only its agent knows whether the root of a backup is a file, so that leads a step further back. */
+    public String whereLink() {
+        return path().equals(piece.root()) && "1".equals(piece.optional().get("files"))
+                ? browseLink()
+                : PageLinks.to("/restore/where", "piece", piece.piece(), "folder", folder)
+                        + names.stream()
+                                .map(name -> "&name=" + PageLinks.part(name))
+                                .collect(Collectors.joining());
+    }
+}

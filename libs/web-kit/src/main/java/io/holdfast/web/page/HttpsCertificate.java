@@ -1,0 +1,98 @@
+package io.holdfast.web.page;
+
+import io.holdfast.transport.pki.Pem;
+import io.holdfast.transport.tls.TlsMaterial;
+import io.micronaut.context.annotation.Replaces;
+import io.micronaut.http.server.netty.ssl.CertificateProvidedSslBuilder;
+import io.micronaut.http.server.netty.ssl.ServerSslBuilder;
+import io.micronaut.http.ssl.ServerSslConfiguration;
+import io.netty.handler.ssl.SslContext;
+import io.netty.handler.ssl.SslContextBuilder;
+import jakarta.inject.Singleton;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.security.GeneralSecurityException;
+import java.security.PrivateKey;
+import java.security.Signature;
+import java.security.cert.CertificateException;
+import java.security.cert.X509Certificate;
+import java.util.List;
+import java.util.Optional;
+import java.util.function.Consumer;
+
+/**
+ * The certificate that a page server shows to browsers: the company's, or else its own.
+ *
+ * @param tls of a server that asks for no client's certificate
+ */
+public record HttpsCertificate(SslContext tls) {
+    /**
+     * Chooses it.
+     *
+     * @param folder may hold the company's {@code cert.pem}, with its issuers after it, and {@code key.pem}, not encrypted
+     * @param problem told why the company's is not used; the worst day must not be without a console for that
+     */
+    public static HttpsCertificate of(Path folder, TlsMaterial own, Consumer<String> problem)
+            throws IOException {
+        Path chain = folder.resolve("cert.pem");
+        Path key = folder.resolve("key.pem");
+        if (Files.exists(folder)) {
+            try {
+                List<X509Certificate> certificates = Pem.readCertificates(chain);
+                PrivateKey secret = Pem.readKey(key);
+                requirePair(secret, certificates.getFirst());
+                return of(SslContextBuilder.forServer(secret, certificates));
+            } catch (IOException | GeneralSecurityException e) {
+                problem.accept(
+                        "The console shows the node's own certificate, for the one in "
+                                + folder
+                                + " cannot be used: "
+                                + e
+                                + ". Put cert.pem and its key.pem (PKCS #8) there, and start the node again");
+            }
+        }
+        return of(SslContextBuilder.forServer(own.keyManager()));
+    }
+
+    private static HttpsCertificate of(SslContextBuilder builder) throws IOException {
+        return new HttpsCertificate(builder.protocols("TLSv1.3").sessionCacheSize(64).build());
+    }
+
+    private static void requirePair(PrivateKey key, X509Certificate certificate)
+            throws GeneralSecurityException {
+        Signature signature =
+                Signature.getInstance(
+                        key.getAlgorithm().equals("RSA") ? "SHA256withRSA" : "SHA256withECDSA");
+        signature.initSign(key);
+        byte[] signed = signature.sign();
+        signature.initVerify(certificate.getPublicKey());
+        if (!signature.verify(signed)) {
+            throw new CertificateException("the key is not that of the first certificate");
+        }
+    }
+
+    /** Hands it to Micronaut. */
+    @Singleton
+    @Replaces(CertificateProvidedSslBuilder.class)
+    public static class Shown implements ServerSslBuilder {
+        private final ServerSslConfiguration configuration;
+        private final HttpsCertificate certificate;
+
+        /** For the bean. */
+        public Shown(ServerSslConfiguration configuration, HttpsCertificate certificate) {
+            this.configuration = configuration;
+            this.certificate = certificate;
+        }
+
+        @Override
+        public ServerSslConfiguration getSslConfiguration() {
+            return configuration;
+        }
+
+        @Override
+        public Optional<SslContext> build() {
+            return Optional.of(certificate.tls());
+        }
+    }
+}

@@ -1,0 +1,59 @@
+package io.holdfast.web.page;
+
+import io.holdfast.node.api.ApiException;
+import java.io.ByteArrayOutputStream;
+import java.io.IOException;
+import java.io.OutputStream;
+import java.io.OutputStreamWriter;
+import java.io.UncheckedIOException;
+import java.io.Writer;
+import java.nio.charset.StandardCharsets;
+
+/**
+ * The bounded buffer that a page is rendered into. A client's words have their bounds, but a page repeats and escapes them; so no page
+ * may outgrow {@value #MOST_BYTES} bytes, whatever its template does.
+ */
+public final class PageBuffer extends OutputStream {
+    static final int MOST_BYTES = 8 << 20;
+
+    private final ByteArrayOutputStream kept = new ByteArrayOutputStream();
+    private long written;
+
+    private PageBuffer() {}
+
+    /** A template with its values. */
+    public interface Rendering {
+        /** Writes the whole page. */
+        void to(Writer out) throws IOException;
+    }
+
+    /** In UTF-8. @throws ApiException REFUSED when it is too large */
+    static byte[] of(Rendering rendering) {
+        PageBuffer page = new PageBuffer();
+        try (Writer out = new OutputStreamWriter(page, StandardCharsets.UTF_8)) {
+            rendering.to(out);
+        } catch (IOException e) {
+            throw new UncheckedIOException(e);
+        }
+        if (page.written > MOST_BYTES) {
+            throw new ApiException(
+                    ApiException.Kind.REFUSED,
+                    "This page is too large to be shown.",
+                    "The holdfast command shows what it would have.");
+        }
+        return page.kept.toByteArray();
+    }
+
+    @Override
+    public void write(int one) {
+        write(new byte[] {(byte) one}, 0, 1);
+    }
+
+    @Override
+    public void write(byte[] bytes, int offset, int length) {
+        written += length;
+        if (written <= MOST_BYTES) {
+            kept.write(bytes, offset, length);
+        }
+    }
+}

@@ -1,0 +1,56 @@
+package io.holdfast.web.page;
+
+import io.holdfast.common.TerminalText;
+import java.net.URLEncoder;
+import java.nio.charset.StandardCharsets;
+import java.util.Objects;
+import java.util.StringJoiner;
+import java.util.regex.Pattern;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
+
+/** Addresses of pages, and command lines. Pure. */
+public final class PageLinks {
+    private static final Pattern LOCAL = Pattern.compile("/(?!/)[!-~&&[^\\\\]]*");
+
+    private PageLinks() {}
+
+    /**
+     * A path with a query.
+     *
+     * @param pairs name, value, name, value; one whose value is null or empty is left out
+     */
+    public static String to(String path, @Nullable Object... pairs) {
+        StringJoiner query = new StringJoiner("&", "?", "").setEmptyValue("");
+        for (int i = 0; i < pairs.length; i += 2) {
+            String value = Objects.toString(pairs[i + 1], "");
+            if (!value.isEmpty()) {
+                query.add(pairs[i] + "=" + part(value));
+            }
+        }
+        return path + query;
+    }
+
+    /** Any text as one part of an address. */
+    public static String part(String text) {
+        return URLEncoder.encode(text, StandardCharsets.UTF_8).replace("+", "%20");
+    }
+
+    /** The page of a client. */
+    public static String client(String name) {
+        return "/clients/" + part(name);
+    }
+
+    /** A path that somebody has sent, if it stays in this console; else that of the first page. */
+    public static String local(String path) {
+        return LOCAL.matcher(path).matches() ? path : "/";
+    }
+
+    /** {@code holdfast} with these words, safe to paste into a shell. */
+    public static String command(String... words) {
+        return Stream.of(words)
+                .map(TerminalText::quoted)
+                .collect(Collectors.joining(" ", "holdfast ", ""));
+    }
+}

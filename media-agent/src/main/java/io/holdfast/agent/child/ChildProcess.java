@@ -1,0 +1,171 @@
+package io.holdfast.agent.child;
+
+import io.holdfast.agent.MethodHost;
+import io.holdfast.agent.files.ListJob;
+import io.holdfast.agent.piece.FrameSource;
+import io.holdfast.agent.piece.JobFailed;
+import io.holdfast.agent.piece.JobMonitor;
+import io.holdfast.agent.proto.v1.ChildTask;
+import io.holdfast.agent.proto.v1.FromChild;
+import io.holdfast.agent.proto.v1.ListEntry;
+import io.holdfast.agent.proto.v1.Outcome;
+import io.holdfast.agent.proto.v1.Progress;
+import io.holdfast.chunk.StoreException;
+import java.io.EOFException;
+import java.io.IOException;
+import java.lang.management.ManagementFactory;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.concurrent.TimeUnit;
+import java.util.function.Consumer;
+import java.util.regex.Pattern;
+
+/** One child process, as its agent sees it. However that ends, the agent goes on. For one thread. */
+final class ChildProcess implements AutoCloseable {
+    /** The agent's options that say how fast a JVM is, and where it finds things. Others may name a port or a file to write. */
+    private static final Pattern INHERITED =
+            Pattern.compile(
+                    "-XX:(Tier|CompileCommand|AOTCache=|\\+UnlockDiagnostic|-AOTAdapterCaching).*"
+                            + "|-D(java\\.library\\.path|java\\.io\\.tmpdir|holdfast\\.|logback\\.|org\\.slf4j\\.).*");
+
+    /** The exit code of a JVM whose heap is full. */
+    private static final int OUT_OF_MEMORY = 3;
+
+    private static final Duration TO_END = Duration.ofSeconds(2);
+
+    private final long startNanos = System.nanoTime();
+    private final long heapBytes;
+    private final Process process;
+    private final ChildPipe pipe;
+    private final FrameRelay relay;
+    private long startMillis = -1;
+
+    ChildProcess(FrameSource storage, long heapBytes) throws IOException {
+        this.heapBytes = heapBytes;
+        this.process =
+                new ProcessBuilder(command(heapBytes))
+                        .redirectError(ProcessBuilder.Redirect.INHERIT)
+                        .start();
+        this.pipe = new ChildPipe(process.getInputStream(), process.getOutputStream());
+        this.relay = new FrameRelay(storage, pipe);
+    }
+
+    private static List<String> command(long heapBytes) {
+        List<String> command = new ArrayList<>();
+        command.add(Path.of(System.getProperty("java.home", ""), "bin", "java").toString());
+        ManagementFactory.getRuntimeMXBean().getInputArguments().stream()
+                .filter(INHERITED.asMatchPredicate())
+                .forEach(command::add);
+        command.addAll(
+                List.of(
+                        "-Xmx" + (heapBytes >> 20) + "m",
+                        "-XX:+ExitOnOutOfMemoryError",
+                        "-XX:+UseSerialGC",
+                        "-XX:-UsePerfData",
+                        "-Xlog:disable", // its standard output is the pipe
+                        "-XX:+DisplayVMOutputToStderr",
+                        "--enable-native-access=ALL-UNNAMED",
+                        "--sun-misc-unsafe-memory-access=allow",
+                        "-D" + MethodHost.AGENT_PID + "=" + ProcessHandle.current().pid(),
+                        "-cp",
+                        System.getProperty("java.class.path", ""),
+                        ChildMain.class.getName()));
+        return command;
+    }
+
+    /**
+     * Has a task done.
+     *
+     * @param monitor gets its log and its progress, and can cancel it
+     * @param entries gets those of a listing
+     */
+    Outcome.Builder run(ChildTask.Builder task, JobMonitor monitor, Consumer<ListEntry> entries)
+            throws IOException {
+        try {
+            pipe.send(task);
+        } catch (IOException e) {
+            throw died(task);
+        }
+        Progress before = Progress.getDefaultInstance();
+        while (true) {
+            FromChild said = next(task);
+            switch (said.getWhatCase()) {
+                case READ -> relay.begin(said.getRead());
+                case TAKEN -> relay.taken(said.getTaken());
+                case ABANDONED -> relay.abandon(said.getAbandoned());
+                case LOG -> monitor.repeat(said.getLog());
+                case ENTRY -> entries.accept(said.getEntry());
+                case PROGRESS -> {
+                    monitor.follow(before, said.getProgress());
+                    before = said.getProgress();
+                    if (monitor.isCancelled()) {
+                        pipe.hangUp();
+                    }
+                }
+                case OUTCOME -> {
+                    return said.getOutcome().toBuilder();
+                }
+                case FAILURE, WHAT_NOT_SET -> throw failure(said.getFailure(), task);
+            }
+        }
+    }
+
+    private FromChild next(ChildTask.Builder task) throws IOException {
+        try {
+            FromChild said = pipe.receive(FromChild.parser());
+            if (startMillis < 0) {
+                startMillis = TimeUnit.NANOSECONDS.toMillis(System.nanoTime() - startNanos);
+            }
+            return said;
+        } catch (EOFException e) {
+            throw died(task);
+        }
+    }
+
+    /** How long it took to its first word. */
+    long startMillis() {
+        return startMillis;
+    }
+
+    private IOException failure(FromChild.Failure failure, ChildTask.Builder task) {
+        String message = failure.getMessage();
+        return relay.failure(message)
+                .orElseGet(() ->
+                        switch (failure.getKind()) {
+                            case NO_SUCH_PATH -> new ListJob.NotFound(task.getListing().getPath());
+                            case CORRUPT -> new StoreException.Corrupt(message);
+                            case FAILED, UNRECOGNIZED -> new JobFailed(message);
+                        });
+    }
+
+    private JobFailed died(ChildTask.Builder task) {
+        boolean writes = task.hasRestore() && !task.getRestore().getOrder().getDryRun();
+        int code = awaitEnd();
+        return new JobFailed(
+                (code == OUT_OF_MEMORY
+                                ? "This piece has filled the %d MiB of the process that read it: its client may be stolen"
+                                        .formatted(heapBytes >> 20)
+                                : "The process that read this piece has ended with exit code %d; the agent's own log may say why"
+                                        .formatted(code))
+                        + (writes
+                                ? ". Whatever it has written stays; of a dump, a half-loaded database named holdfast_*"
+                                : ""));
+    }
+
+    /** Kills it unless it ends soon. @return its exit code */
+    private int awaitEnd() {
+        process.onExit()
+                .completeOnTimeout(process, TO_END.toMillis(), TimeUnit.MILLISECONDS)
+                .join();
+        process.descendants().forEach(ProcessHandle::destroyForcibly);
+        return process.destroyForcibly().onExit().join().exitValue();
+    }
+
+    @Override
+    public void close() {
+        relay.close();
+        var _ = awaitEnd();
+    }
+}

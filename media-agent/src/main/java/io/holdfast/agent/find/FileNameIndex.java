@@ -1,0 +1,349 @@
+package io.holdfast.agent.find;
+
+import com.google.protobuf.InvalidProtocolBufferException;
+import io.holdfast.agent.piece.FrameSource;
+import io.holdfast.agent.piece.JobFailed;
+import io.holdfast.agent.piece.JobStorage;
+import io.holdfast.agent.piece.PieceReader;
+import io.holdfast.agent.proto.v1.FindOrder;
+import io.holdfast.agent.proto.v1.FindStore;
+import io.holdfast.agent.proto.v1.FindSummary;
+import io.holdfast.chunk.ChunkId;
+import io.holdfast.chunk.ClientKeys;
+import io.holdfast.chunk.SealedStream;
+import io.holdfast.chunk.StoreException;
+import io.holdfast.standard.FormatException;
+import io.holdfast.transport.auth.JobTickets;
+import io.holdfast.transport.wire.WireCodec;
+import java.io.IOException;
+import java.io.InputStream;
+import java.io.OutputStream;
+import java.nio.file.Files;
+import java.nio.file.NoSuchFileException;
+import java.nio.file.Path;
+import java.nio.file.StandardCopyOption;
+import java.security.SecureRandom;
+import java.time.Duration;
+import java.time.Instant;
+import java.time.InstantSource;
+import java.util.Collection;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Set;
+import java.util.concurrent.CancellationException;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.Semaphore;
+import java.util.concurrent.TimeUnit;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * The names in all backups of one client, in one sealed file. Each order says which pieces there are. One thread then brings
+ * the file up to date, and ends; searches meanwhile read the file as it was. A file that is damaged, or was sealed before a
+ * rotation of the key, is made anew. Thread-safe.
+ */
+public final class FileNameIndex implements AutoCloseable {
+    private static final Logger LOG = LoggerFactory.getLogger(FileNameIndex.class);
+
+    /** New pieces in one pass over the file. */
+    private static final int BATCH = 16;
+
+    /** A thief's piece of a few nodes can stand for paths without end, and its stand-in would index them. */
+    private static final long MAX_PATHS = 100_000_000;
+
+    private static final int MAX_WAIT_MILLIS = 60_000;
+    private static final Duration RETRY_AFTER = Duration.ofMinutes(1);
+    private static final Duration STOP = Duration.ofSeconds(2);
+
+    private final Path file;
+    private final ClientKeys keys;
+    private final InstantSource clock;
+    private final Semaphore searches = new Semaphore(2, true);
+    private final Map<ChunkId, Failure> failures = new ConcurrentHashMap<>();
+    private @Nullable DesiredState wish;
+    private @Nullable Thread indexer;
+    private volatile boolean closed;
+
+    /** Opens a session with a storage that an order names. */
+    public interface Storages {
+        /** The caller closes it. */
+        JobStorage open(FindStore store) throws IOException;
+    }
+
+    /** Why a piece is not in the index, and when that was found. */
+    private record Failure(String why, Instant at) {}
+
+    /**
+     * What the newest order wants the index to be.
+     *
+     * @param pieces where each can be read, the most wanted first
+     */
+    private record DesiredState(Map<ChunkId, FindStore> pieces, Storages storages) {
+        static DesiredState of(FindOrder order, Storages storages) {
+            Map<ChunkId, FindStore> pieces = new LinkedHashMap<>();
+            for (FindStore store : order.getStoresList()) {
+                WireCodec.chunkIds(
+                                JobTickets.read(store.getTicket()).getPieces(),
+                                JobTickets.MAX_PIECES)
+                        .forEach(piece -> pieces.put(piece, store));
+            }
+            if (pieces.size() > JobTickets.MAX_PIECES) {
+                throw new FormatException(
+                        "order to find",
+                        pieces.size() + " pieces",
+                        0,
+                        "at most " + JobTickets.MAX_PIECES);
+            }
+            return new DesiredState(pieces, storages);
+        }
+    }
+
+    /** An index in {@code file}, whose folder must exist. Nothing is read or written before the first order. */
+    public FileNameIndex(Path file, ClientKeys keys, InstantSource clock) {
+        this.file = file;
+        this.keys = keys;
+        this.clock = clock;
+    }
+
+    /** Starts to index what is missing, waits for that as long as the order allows, and searches what is there by then. */
+    public IndexSearch.Result find(FindOrder order, Storages storages)
+            throws IOException, InterruptedException {
+        try {
+            return answer(order, storages);
+        } catch (StoreException.Corrupt | InvalidProtocolBufferException e) {
+            discard(e);
+            return answer(order, storages);
+        }
+    }
+
+    private IndexSearch.Result answer(FindOrder order, Storages storages)
+            throws IOException, InterruptedException {
+        Thread working = want(DesiredState.of(order, storages));
+        boolean done =
+                working.join(
+                        Duration.ofMillis(Math.clamp(order.getWaitMillis(), 1, MAX_WAIT_MILLIS)));
+        if (!searches.tryAcquire(10, TimeUnit.SECONDS)) {
+            throw new JobFailed("This agent is busy with other searches; try again");
+        }
+        try {
+            IndexSearch.Result found = read(plain -> IndexSearch.run(plain, order));
+            FindSummary.Builder summary = found.summary().toBuilder().setIndexing(!done);
+            WireCodec.chunkIds(order.getPieces(), JobTickets.MAX_PIECES).stream()
+                    .map(failures::get)
+                    .filter(Objects::nonNull)
+                    .findFirst()
+                    .ifPresent(failure -> summary.setProblem(failure.why));
+            return new IndexSearch.Result(summary.build(), found.paths());
+        } finally {
+            searches.release();
+        }
+    }
+
+    private synchronized Thread want(DesiredState next) {
+        wish = next;
+        if (indexer == null) {
+            // Only here: pieces that take long to fail must not keep one thread going for ever.
+            Instant old = clock.instant().minus(RETRY_AFTER);
+            if (failures.values().stream().allMatch(failure -> failure.at.isBefore(old))) {
+                failures.clear();
+            }
+            indexer = Thread.ofPlatform().name("name-index").daemon().start(this::work);
+        }
+        return indexer;
+    }
+
+    /** The newest wish; null when that one is fulfilled, and then the thread must end. */
+    private synchronized @Nullable DesiredState next(@Nullable DesiredState fulfilled) {
+        if (closed || Objects.equals(wish, fulfilled)) {
+            wish = null;
+            indexer = null;
+        }
+        return wish;
+    }
+
+    private void work() {
+        DesiredState now = next(null);
+        while (now != null) {
+            boolean more = false;
+            try {
+                more = step(now);
+            } catch (IOException | RuntimeException e) {
+                fail(now.pieces.keySet(), e);
+            }
+            now = next(more ? null : now);
+        }
+    }
+
+    /** Adds some pieces of one storage, and drops those that are gone. False when there was nothing to add. */
+    private boolean step(DesiredState now) throws IOException {
+        Set<ChunkId> indexed = indexed(false);
+        List<ChunkId> missing =
+                now.pieces.keySet().stream()
+                        .filter(piece -> !indexed.contains(piece) && !failures.containsKey(piece))
+                        .toList();
+        if (missing.isEmpty()) {
+            if (!now.pieces.keySet().containsAll(indexed)) {
+                add(now, List.of(), (_, _) -> {}); // which reads no frame
+            }
+            return false;
+        }
+        FindStore store = Objects.requireNonNull(now.pieces.get(missing.getFirst()));
+        List<ChunkId> there =
+                missing.stream().filter(piece -> store.equals(now.pieces.get(piece))).toList();
+        try (JobStorage session = now.storages.open(store)) {
+            // The first one alone: somebody may be waiting for it.
+            addOrSplit(now, there.stream().limit(indexed.isEmpty() ? 1 : BATCH).toList(), session);
+        } catch (IOException e) {
+            fail(there, e);
+        }
+        return true;
+    }
+
+    /** A piece that cannot be read keeps no other out. @throws IOException when the storage or the disk fails all of them */
+    private void addOrSplit(DesiredState now, List<ChunkId> pieces, JobStorage session)
+            throws IOException {
+        try {
+            add(now, pieces, session);
+        } catch (IOException e) {
+            if (!(e instanceof JobFailed) && PieceReader.damage(e) == null) {
+                throw e;
+            }
+            if (pieces.size() > 1) {
+                addOrSplit(now, pieces.subList(0, pieces.size() / 2), session);
+                addOrSplit(now, pieces.subList(pieces.size() / 2, pieces.size()), session);
+            } else if (indexed(false).equals(indexed(true))) { // else the damage was the index' own
+                fail(pieces, e);
+            }
+        }
+    }
+
+    private void add(DesiredState now, List<ChunkId> pieces, FrameSource session)
+            throws IOException {
+        SubfolderPrefetcher ahead =
+                read(old -> new SubfolderPrefetcher(session, new IndexFile.Reader(old)));
+        Map<ChunkId, PieceReader> readers = new LinkedHashMap<>();
+        try {
+            for (ChunkId piece : pieces) {
+                readers.put(
+                        piece,
+                        PieceReader.open(
+                                ahead, header -> header.open(keys), piece, this::requireOpen));
+            }
+            rewrite(now, readers, ahead);
+        } finally {
+            readers.values().forEach(PieceReader::close);
+        }
+    }
+
+    /** Without fsync: what a loss of power leaves of the file does not open, and is made anew. */
+    private void rewrite(
+            DesiredState now, Map<ChunkId, PieceReader> added, SubfolderPrefetcher ahead)
+            throws IOException {
+        Path next = file.resolveSibling(file.getFileName() + ".tmp");
+        try {
+            try (OutputStream sealed = Files.newOutputStream(next);
+                    OutputStream plain = SealedStream.seal(sealed, keys, new SecureRandom())) {
+                var _ =
+                        read(old -> {
+                            IndexMerge.run(
+                                    new IndexFile.Reader(old),
+                                    now.pieces.keySet(),
+                                    added,
+                                    ahead,
+                                    plain,
+                                    paths -> requireRoom(next, paths));
+                            return next;
+                        });
+            }
+            Files.move(next, file, StandardCopyOption.ATOMIC_MOVE);
+        } finally {
+            Files.deleteIfExists(next);
+        }
+    }
+
+    private void requireRoom(Path growing, long paths) throws IOException {
+        requireOpen();
+        if (paths > MAX_PATHS) {
+            throw new JobFailed(
+                    "The backups have more than " + MAX_PATHS + " paths, too many to be indexed");
+        }
+        if (Files.size(growing) > growing.toFile().getUsableSpace() / 4) {
+            throw new JobFailed(
+                    "The index would take more than a fifth of the free space at "
+                            + file
+                            + "; make room there");
+        }
+    }
+
+    private void requireOpen() {
+        if (closed) {
+            throw new CancellationException("The agent is stopping");
+        }
+    }
+
+    /** The pieces in the file; none when it is found damaged, in its head or, if asked, anywhere. */
+    private Set<ChunkId> indexed(boolean verifyAll) throws IOException {
+        try {
+            return read(plain -> {
+                Set<ChunkId> pieces = new IndexFile.Reader(plain).slots().keySet();
+                if (verifyAll) {
+                    plain.transferTo(OutputStream.nullOutputStream());
+                }
+                return pieces;
+            });
+        } catch (StoreException.Corrupt | InvalidProtocolBufferException e) {
+            discard(e);
+            return Set.of();
+        }
+    }
+
+    private interface Reading<T> {
+        T from(InputStream plain) throws IOException;
+    }
+
+    private <T> T read(Reading<T> reading) throws IOException {
+        InputStream sealed;
+        try {
+            sealed = Files.newInputStream(file);
+        } catch (NoSuchFileException e) {
+            return reading.from(InputStream.nullInputStream());
+        }
+        try (sealed) {
+            return reading.from(SealedStream.open(sealed, keys));
+        }
+    }
+
+    private void discard(IOException why) throws IOException {
+        LOG.info("the index of names {} is made anew: {}", file, why.getMessage());
+        Files.deleteIfExists(file);
+        failures.clear();
+    }
+
+    private void fail(Collection<ChunkId> pieces, Exception e) {
+        LOG.warn("{} backups are not indexed: {}", pieces.size(), e.toString());
+        Failure failure =
+                new Failure(
+                        Objects.requireNonNullElse(e.getMessage(), e.toString()), clock.instant());
+        pieces.forEach(piece -> failures.put(piece, failure));
+    }
+
+    /** Stops indexing, and waits a moment for that. Passes that were finished are kept. */
+    @Override
+    public void close() {
+        Thread working;
+        synchronized (this) {
+            closed = true;
+            working = indexer;
+        }
+        try {
+            if (working != null && !working.join(STOP)) {
+                LOG.warn("indexing did not stop in time");
+            }
+        } catch (InterruptedException e) {
+            Thread.currentThread().interrupt();
+        }
+    }
+}

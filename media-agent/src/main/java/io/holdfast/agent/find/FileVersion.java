@@ -1,0 +1,108 @@
+package io.holdfast.agent.find;
+
+import com.google.protobuf.CodedInputStream;
+import com.google.protobuf.CodedOutputStream;
+import io.holdfast.chunk.ChunkId;
+import io.holdfast.chunk.ManifestEntry;
+import io.holdfast.chunk.Reference;
+import io.holdfast.transport.auth.JobTickets;
+import java.io.IOException;
+import java.util.ArrayList;
+import java.util.BitSet;
+import java.util.List;
+import java.util.Objects;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * One version of a path, shared by some pieces. Files are the same version when content, time and rights are; folders, when all that is
+ * in them is the same, too.
+ *
+ * @param content {@link ManifestEntry#contentId}; 0 for a folder
+ * @param node of a folder; null for others
+ * @param slots the pieces that have it, by their slots in the {@link IndexFile}; changed while pieces are merged in
+ */
+record FileVersion(
+        ManifestEntry.Type type,
+        int mode,
+        long size,
+        long mtimeMicros,
+        long content,
+        @Nullable ChunkId node,
+        BitSet slots) {
+    /** A type is written as its place here. */
+    private static final List<ManifestEntry.Type> TYPES =
+            List.of(
+                    ManifestEntry.Type.FILE,
+                    ManifestEntry.Type.DIRECTORY,
+                    ManifestEntry.Type.SYMLINK,
+                    ManifestEntry.Type.FIFO,
+                    ManifestEntry.Type.SOCKET,
+                    ManifestEntry.Type.CHARACTER_DEVICE,
+                    ManifestEntry.Type.BLOCK_DEVICE);
+
+    /** In no piece yet. */
+    static FileVersion of(ManifestEntry entry) {
+        return new FileVersion(
+                entry.type(),
+                entry.attributes().mode(),
+                entry.size(),
+                entry.attributes().modified().micros(),
+                entry.subtree().isPresent() ? 0 : entry.contentId(),
+                entry.subtree().map(Reference::id).orElse(null),
+                new BitSet());
+    }
+
+    boolean isSame(FileVersion other) {
+        return mtimeMicros == other.mtimeMicros
+                && size == other.size
+                && content == other.content
+                && mode == other.mode
+                && type == other.type
+                && Objects.equals(node, other.node);
+    }
+
+    void write(CodedOutputStream out) throws IOException {
+        out.writeUInt32NoTag(TYPES.indexOf(type));
+        out.writeUInt32NoTag(mode);
+        out.writeUInt64NoTag(size);
+        out.writeSInt64NoTag(mtimeMicros);
+        out.writeFixed64NoTag(content);
+        if (node != null) {
+            out.writeRawBytes(node.bytes());
+        }
+        int from = slots.nextSetBit(0);
+        while (from >= 0) {
+            int end = slots.nextClearBit(from);
+            out.writeUInt32NoTag(end);
+            out.writeUInt32NoTag(from);
+            from = slots.nextSetBit(end);
+        }
+        out.writeUInt32NoTag(0);
+    }
+
+    /** Reads all versions of one path. */
+    static List<FileVersion> parse(byte[] bytes) throws IOException {
+        CodedInputStream in = CodedInputStream.newInstance(bytes);
+        List<FileVersion> versions = new ArrayList<>(2);
+        while (!in.isAtEnd()) {
+            ManifestEntry.Type type = TYPES.get(IndexFile.number(in, TYPES.size() - 1));
+            FileVersion version =
+                    new FileVersion(
+                            type,
+                            in.readUInt32(),
+                            in.readUInt64(),
+                            in.readSInt64(),
+                            in.readFixed64(),
+                            type == ManifestEntry.Type.DIRECTORY
+                                    ? ChunkId.of(in.readRawBytes(ChunkId.BYTES))
+                                    : null,
+                            new BitSet());
+            int end;
+            while ((end = IndexFile.number(in, JobTickets.MAX_PIECES)) > 0) {
+                version.slots.set(IndexFile.number(in, end), end);
+            }
+            versions.add(version);
+        }
+        return versions;
+    }
+}

@@ -1,0 +1,105 @@
+package io.holdfast.agent.find;
+
+import io.holdfast.agent.piece.FrameSource;
+import io.holdfast.chunk.ChunkId;
+import io.holdfast.chunk.ManifestEntry;
+import io.holdfast.chunk.Reference;
+import io.holdfast.storage.client.FrameSink;
+import java.io.IOException;
+import java.util.ArrayList;
+import java.util.BitSet;
+import java.util.Iterator;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Objects;
+import java.util.SequencedMap;
+
+/**
+ * Fetches the nodes of a folder's subfolders in one call: a call to the storage costs several times what reading a folder
+ * does. It holds sealed frames, {@value #MAX_BYTES} bytes at most. A wrong guess costs a call and nothing else. For one thread.
+ */
+final class SubfolderPrefetcher implements FrameSource {
+    private static final int MAX_BYTES = 8 << 20;
+    private static final int FRAME_OVERHEAD_BYTES = 150;
+    private static final int MAX_IDS = 1024;
+    private static final int SEEN_BITS = 1 << 24;
+
+    private final FrameSource storage;
+
+    /** The one that was used longest ago first. */
+    private final SequencedMap<ChunkId, byte[]> frames = new LinkedHashMap<>(16, 0.75f, true);
+
+    /** By some bits of their ids: nodes that the index has, or that were wanted before. */
+    private final BitSet seen = new BitSet(SEEN_BITS);
+
+    private final List<ChunkId> wanted = new ArrayList<>();
+    private long heldBytes;
+    private long fetchedBytes;
+
+    /** @param old read to its end: the folders that it has will not be needed */
+    SubfolderPrefetcher(FrameSource storage, IndexFile.Reader old) throws IOException {
+        this.storage = storage;
+        while (old.next()) {
+            for (FileVersion version : FileVersion.parse(old.versions())) {
+                if (version.node() != null) {
+                    seen.set(bit(version.node()));
+                }
+            }
+        }
+    }
+
+    private static int bit(ChunkId node) {
+        return (int) node.prefix() & SEEN_BITS - 1;
+    }
+
+    /** Notes the new subfolders among the first of these entries. */
+    void want(Iterator<ManifestEntry> entries) {
+        for (int n = 0; n < MAX_IDS && wanted.size() < MAX_IDS && entries.hasNext(); n++) {
+            Reference node = entries.next().subtree().orElse(null);
+            if (node != null && !seen.get(bit(node.id()))) {
+                seen.set(bit(node.id()));
+                wanted.add(node.id());
+            }
+        }
+    }
+
+    /** Fetches what was noted, until that takes half of the room. */
+    void fetch() {
+        fetchedBytes = 0;
+        try {
+            if (wanted.size() > 1) {
+                storage.read(
+                        wanted,
+                        (id, frame) -> {
+                            keep(id, frame);
+                            fetchedBytes += frame.length;
+                            if (fetchedBytes > MAX_BYTES / 2) {
+                                throw new IOException("enough");
+                            }
+                        });
+            }
+        } catch (IOException e) {
+            // The rest comes one by one, and a failure shows when its node is needed.
+        }
+        wanted.clear();
+    }
+
+    @Override
+    public void read(List<ChunkId> ids, FrameSink sink) throws IOException {
+        for (ChunkId id : ids) {
+            if (!frames.containsKey(id)) {
+                storage.read(List.of(id), this::keep);
+            }
+            sink.accept(id, Objects.requireNonNull(frames.get(id)));
+        }
+    }
+
+    private void keep(ChunkId id, byte[] frame) {
+        if (frames.putIfAbsent(id, frame) == null) {
+            heldBytes += frame.length + FRAME_OVERHEAD_BYTES;
+        }
+        while (heldBytes > MAX_BYTES && frames.size() > 1) {
+            heldBytes -= frames.pollFirstEntry().getValue().length + FRAME_OVERHEAD_BYTES;
+        }
+    }
+}

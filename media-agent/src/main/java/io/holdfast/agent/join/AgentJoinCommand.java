@@ -1,0 +1,240 @@
+package io.holdfast.agent.join;
+
+import io.holdfast.agent.config.AgentConfig;
+import io.holdfast.agent.config.AgentKeys;
+import io.holdfast.chunk.ClientKeys;
+import io.holdfast.common.DurableFile;
+import io.holdfast.common.FileAccessCheck;
+import io.holdfast.standard.Endpoint;
+import io.holdfast.standard.FormatException;
+import io.holdfast.standard.Json;
+import io.holdfast.standard.JsonView;
+import io.holdfast.standard.Site;
+import io.holdfast.transport.join.JoinClient;
+import io.holdfast.transport.join.JoinException;
+import io.holdfast.transport.join.JoinToken;
+import io.holdfast.transport.pki.MemberCredentials;
+import io.holdfast.transport.pki.Pem;
+import io.holdfast.transport.tls.PeerIdentity;
+import io.holdfast.transport.tls.TlsMaterial;
+import java.io.IOException;
+import java.io.InputStream;
+import java.io.PrintStream;
+import java.net.InetAddress;
+import java.net.NetworkInterface;
+import java.nio.charset.StandardCharsets;
+import java.nio.file.AccessDeniedException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.Base64;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.TreeMap;
+import java.util.function.Consumer;
+
+/** {@code holdfast-agent join}: makes an agent's folder with a token, and starts the agent. */
+public final class AgentJoinCommand {
+    private static final String USAGE =
+            """
+            Usage: holdfast-agent join [--dir DIR] [--no-start] [--json]
+            Joins a cluster as a client's agent, with the token on standard input, and starts the agent.
+              --dir DIR    Its folder is DIR/NAME. Default: $HOLDFAST_AGENT_DIR, then /var/lib/holdfast-agent
+                           for root, and ~/.local/state/holdfast-agent for others.
+              --no-start   Only write the folder.
+              --json       Print one JSON value on stdout.
+            Exit codes: 0 done, 1 failed, 2 usage, 3 token refused, 4 outcome unknown: repeat it here,
+            6 it runs, and the cluster does not reach it.
+
+            Example: holdfast-agent join < token.txt
+            """;
+    private static final int WRONG_USE = 2;
+    private static final int NOT_REACHED = 6;
+
+    private AgentJoinCommand() {}
+
+    /**
+     * An agent that has joined.
+     *
+     * @param client its client's name
+     * @param config its {@code agent.json}
+     * @param runs how, for people
+     * @param problem why the cluster cannot use it yet
+     */
+    public record Joined(String client, Path config, String runs, Optional<String> problem) {
+        /** For programs. */
+        public Map<String, String> fields() {
+            Map<String, String> fields =
+                    new TreeMap<>(
+                            Map.of("client", client, "config", config.toString(), "runs", runs));
+            problem.ifPresent(p -> fields.put("problem", p));
+            return fields;
+        }
+
+        /** For people. */
+        public String text() {
+            return "The agent of client "
+                    + client
+                    + " has joined.\n"
+                    + runs
+                    + problem.map(p -> "\n! " + p).orElse("");
+        }
+
+        /** Of the command. */
+        public int exitCode() {
+            return problem.isPresent() ? NOT_REACHED : 0;
+        }
+    }
+
+    /** Runs the command with the words after {@code join}; answers the exit code. */
+    @SuppressWarnings("SystemConsoleNull") // since JDK 25 there is none without a terminal, again
+    public static int run(List<String> args, InputStream in, PrintStream out, PrintStream err) {
+        List<String> rest = new ArrayList<>(args);
+        if (rest.contains("--help") || rest.contains("-h")) {
+            out.print(USAGE);
+            return 0;
+        }
+        boolean json = rest.remove("--json");
+        boolean start = !rest.remove("--no-start");
+        if (!rest.isEmpty() && (rest.size() != 2 || !rest.getFirst().equals("--dir"))) {
+            err.print(USAGE);
+            return WRONG_USE;
+        }
+        try {
+            if (System.console() != null) {
+                err.print("Token: ");
+            }
+            Joined joined =
+                    join(
+                            JoinToken.read(in),
+                            rest.isEmpty() ? usualFolder() : Path.of(rest.getLast()),
+                            start,
+                            err::println);
+            out.println(json ? Json.strings(joined.fields()).pretty() : joined.text());
+            return joined.exitCode();
+        } catch (IOException | FormatException e) {
+            String message =
+                    e instanceof AccessDeniedException denied
+                            ? FileAccessCheck.explain(denied)
+                            : String.valueOf(e.getMessage());
+            err.println(message);
+            if (json) {
+                out.println(Json.object().put("message", message).build().pretty());
+            }
+            return e instanceof JoinException not
+                    ? not.exitCode()
+                    : e instanceof FormatException ? WRONG_USE : JoinException.FAILED;
+        }
+    }
+
+    /** Where the folders of this user's agents lie. */
+    public static Path usualFolder() {
+        String named = System.getenv("HOLDFAST_AGENT_DIR");
+        if (named != null && !named.isBlank()) {
+            return Path.of(named);
+        }
+        return FileAccessCheck.isRoot()
+                ? AgentStarter.OF_UNITS
+                : FileAccessCheck.home().resolve(".local/state/holdfast-agent");
+    }
+
+    /** What an operator seals for an agent. */
+    public static Json.Builder parcel(String client, Site site, Endpoint address, ClientKeys keys) {
+        return Json.object()
+                .put("client", client)
+                .put(
+                        "instance",
+                        client.replaceAll("^\\.|[^A-Za-z0-9._-]", "_")
+                                + (site == Site.DR ? "-dr" : ""))
+                .put("address", address.toString())
+                .put("keys", Base64.getEncoder().encodeToString(keys.encoded()));
+    }
+
+    /**
+     * Joins. An earlier agent of the same client in that folder gets the new keys, and keeps the rest.
+     *
+     * @param agents the folder above the agent's own
+     * @param notes takes lines for people
+     */
+    public static Joined join(JoinToken token, Path agents, boolean start, Consumer<String> notes)
+            throws IOException {
+        if (!token.role().equals(PeerIdentity.AGENT)) {
+            throw new FormatException(
+                    "role of the token", token.role(), 0, "agent; give this one to: holdfast join");
+        }
+        JoinClient joiner = new JoinClient(token, agents, notes);
+        JoinClient.Response welcome = joiner.claim();
+        JsonView parcel = welcome.parcel();
+        Path home = agents.toAbsolutePath().normalize().resolve(parcel.string("instance"));
+        Path identity = home.resolve("identity");
+        ClientKeys keys = ClientKeys.parse(Base64.getDecoder().decode(parcel.string("keys")));
+        if (Files.exists(identity.resolve("client-keys"))
+                && !AgentKeys.load(identity).client().equals(keys.client())) {
+            throw new IOException(
+                    "Folder "
+                            + home
+                            + " has the keys of another client of that name. Stop its agent, move the folder away, and run the same line here again.");
+        }
+        new MemberCredentials(
+                        welcome.root(),
+                        Pem.certificates(welcome.answer().string("chain")),
+                        joiner.key())
+                .save(identity);
+        AgentKeys.save(keys, identity);
+        TlsMaterial tls = TlsMaterial.load(identity);
+        Path config = home.resolve("agent.json");
+        Endpoint listen = listen(Endpoint.parse(parcel.string("address")), joiner.door());
+        if (Files.notExists(config)) {
+            DurableFile.write(
+                    config,
+                    AgentConfig.first(tls.identity().cluster(), listen)
+                            .getBytes(StandardCharsets.UTF_8));
+        }
+        DurableFile.syncParent(home);
+        AgentStarter program = new AgentStarter(home, tls);
+        String runs = start ? program.start() : "Start it: " + program.byHand();
+        return new Joined(
+                parcel.string("client"),
+                config,
+                runs,
+                joiner.done().filter(_ -> start).or(() -> otherPort(config, listen)));
+    }
+
+    /** A configuration that was there stays, and may name a port that nobody dials any more. */
+    private static Optional<String> otherPort(Path config, Endpoint wanted) {
+        try {
+            return Optional.of(AgentConfig.load(config).listen())
+                    .filter(at -> !at.port().equals(wanted.port()))
+                    .map(at ->
+                            "It listens at "
+                                    + at
+                                    + ", and servers dial port "
+                                    + wanted.requirePort()
+                                    + ". Change 'listen' in "
+                                    + config
+                                    + ", and start it again.");
+        } catch (AgentConfig.Invalid e) {
+            return Optional.ofNullable(e.getMessage());
+        }
+    }
+
+    /**
+     * Where to listen so that servers arrive who dial an address. A name may stand for another address tomorrow, or, on
+     * its own machine, for the loopback (Debian's 127.0.1.1); an address may be a router's. Then: everywhere.
+     */
+    static Endpoint listen(Endpoint dialled, Endpoint door) {
+        boolean own;
+        try {
+            InetAddress address = InetAddress.getByName(dialled.host());
+            own =
+                    address.isLoopbackAddress()
+                            ? InetAddress.getByName(door.host()).isLoopbackAddress()
+                            : dialled.isAddress()
+                                    && NetworkInterface.getByInetAddress(address) != null;
+        } catch (IOException e) {
+            own = false;
+        }
+        return own ? dialled : Endpoint.of("0.0.0.0", dialled.requirePort());
+    }
+}

@@ -1,0 +1,230 @@
+package io.holdfast.agent.push;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
+
+import io.holdfast.agent.files.TreeRemoval;
+import io.holdfast.agent.packages.AttestedStatement;
+import io.holdfast.agent.packages.MethodRollout;
+import io.holdfast.agent.packages.PackageFile;
+import io.holdfast.agent.packages.PackageManifest;
+import io.holdfast.agent.packages.VendorTrust;
+import io.holdfast.common.DurableFile;
+import io.holdfast.standard.FormatException;
+import io.holdfast.standard.Release;
+import io.holdfast.standard.Resource;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.nio.file.StandardCopyOption;
+import java.security.PublicKey;
+import java.util.ArrayList;
+import java.util.Collection;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+import java.util.TreeMap;
+import java.util.TreeSet;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * The installed packages in an agent's folder {@code methods}. Every change is durable when it returns. The {@link AgentLauncher} of an
+ * older release reads this folder too, so its form stays. For one thread at a time.
+ *
+ * <pre>
+ * statements/vendor acme   the newest statement about each vendor and method
+ * packages/SHA256/         a package, unpacked
+ * installed/NAME           the digest of a method's package; of the agent, then that of the one before
+ * failed/SHA256            why this agent did not start
+ * </pre>
+ */
+final class InstalledPackages {
+    private static final Logger log = LoggerFactory.getLogger(InstalledPackages.class);
+
+    private final Path home;
+    private final Map<String, AttestedStatement> statements = new TreeMap<>();
+    private final Map<String, List<Unpacked>> methods = new TreeMap<>();
+
+    /** A package on this disk. */
+    record Unpacked(String sha256, PackageManifest manifest, Path folder) {}
+
+    /** Reads the folder. What is damaged counts as missing: a node brings it again. */
+    InstalledPackages(Path dataDir) throws IOException {
+        this.home = home(dataDir);
+        for (Path file : files("statements")) {
+            try {
+                AttestedStatement one = AttestedStatement.parse(Files.readString(file));
+                statements.put(one.statement().subject(), one);
+            } catch (IOException | FormatException e) {
+                log.warn("{} is passed over: {}", file, e.getMessage());
+            }
+        }
+        for (Path file : files("installed")) {
+            try {
+                List<Unpacked> all = new ArrayList<>();
+                for (String sha256 : Files.readAllLines(file)) {
+                    all.add(unpacked(dataDir, sha256));
+                }
+                all.stream().findFirst().ifPresent(p -> methods.put(p.manifest().name(), all));
+            } catch (IOException | IllegalArgumentException e) {
+                log.warn("{} is passed over: {}", file, e.toString());
+            }
+        }
+    }
+
+    /** Reads one package's manifest. */
+    static Unpacked unpacked(Path dataDir, String sha256) throws IOException {
+        Path folder = home(dataDir).resolve("packages").resolve(sha256);
+        String manifest = Files.readString(folder.resolve(PackageManifest.FILE));
+        return new Unpacked(sha256, PackageManifest.parse(manifest), folder);
+    }
+
+    static Path home(Path dataDir) {
+        return dataDir.toAbsolutePath().resolve("methods");
+    }
+
+    private List<Path> files(String folder) throws IOException {
+        if (!Files.isDirectory(home.resolve(folder))) {
+            return List.of();
+        }
+        try (Stream<Path> files = Files.list(home.resolve(folder))) {
+            return files.filter(file -> !file.toString().endsWith(".tmp")).toList();
+        }
+    }
+
+    /** A file whose folder is there, durably. */
+    private Path place(String folder, String name) throws IOException {
+        if (!Files.isDirectory(home.resolve(folder))) {
+            Files.createDirectories(home.resolve(folder));
+            DurableFile.syncFolder(home);
+            DurableFile.syncParent(home);
+        }
+        return home.resolve(folder).resolve(name);
+    }
+
+    private Path folder(String sha256) {
+        return home.resolve("packages").resolve(sha256);
+    }
+
+    // ---------------------------------------------------------------- statements
+
+    Collection<AttestedStatement> statements() {
+        return statements.values();
+    }
+
+    Optional<AttestedStatement> statement(Resource.Type type, String name) {
+        return Optional.ofNullable(statements.get(type.word() + " " + name));
+    }
+
+    MethodRollout rollout(String method) {
+        return statement(Resource.Type.METHOD, method)
+                .map(one -> (MethodRollout) one.statement())
+                .orElse(MethodRollout.none(method));
+    }
+
+    List<PublicKey> keys(String vendor) {
+        return statement(Resource.Type.VENDOR, vendor)
+                .map(one -> ((VendorTrust) one.statement()).keys())
+                .orElse(List.of());
+    }
+
+    void keep(AttestedStatement one) throws IOException {
+        String subject = one.statement().subject();
+        DurableFile.write(place("statements", subject), one.print().getBytes(UTF_8));
+        statements.put(subject, one);
+    }
+
+    // ---------------------------------------------------------------- packages
+
+    Set<String> names() {
+        return new TreeSet<>(methods.keySet());
+    }
+
+    /** The packages of a method, the newest first. */
+    List<Unpacked> packages(String method) {
+        return methods.getOrDefault(method, List.of());
+    }
+
+    /** Unpacks one, unless that is done. No method has it yet. */
+    Unpacked unpack(String sha256, PackageFile file) throws IOException {
+        Path folder = place("packages", sha256);
+        if (methods.values().stream()
+                .flatMap(List::stream)
+                .noneMatch(p -> p.sha256().equals(sha256))) {
+            Path fresh = place("packages", "new");
+            TreeRemoval.remove(fresh);
+            file.unpack(fresh);
+            TreeRemoval.remove(folder);
+            Files.move(fresh, folder, StandardCopyOption.ATOMIC_MOVE);
+            DurableFile.syncParent(folder);
+        }
+        return new Unpacked(sha256, file.manifest(), folder);
+    }
+
+    /** Gives a method its packages; with none, it is removed. */
+    void set(String method, List<Unpacked> packages) throws IOException {
+        Path file = place("installed", method);
+        if (packages.isEmpty()) {
+            Files.deleteIfExists(file);
+            DurableFile.syncParent(file);
+            methods.remove(method);
+        } else {
+            String lines =
+                    packages.stream().map(p -> p.sha256() + "\n").collect(Collectors.joining());
+            DurableFile.write(file, lines.getBytes(UTF_8));
+            methods.put(method, packages);
+        }
+    }
+
+    /** Deletes the packages that no method has, but for the running agent's. No job may run. */
+    void sweep(String running) throws IOException {
+        Set<Path> used = new HashSet<>(Set.of(folder(running)));
+        methods.values().forEach(all -> all.forEach(one -> used.add(one.folder())));
+        for (Path folder : files("packages")) {
+            if (!used.contains(folder)) {
+                TreeRemoval.remove(folder);
+            }
+        }
+    }
+
+    // ---------------------------------------------------------------- the agent itself
+
+    /** The newest agent that has not failed. */
+    Optional<Unpacked> agent() {
+        return packages(PackageManifest.AGENT).stream()
+                .filter(one -> Files.notExists(failed(one.sha256())))
+                .findFirst();
+    }
+
+    /** Whether a package takes the place of what is built in. An agent that was upgraded by hand is not taken back. */
+    boolean outranks(Unpacked one, String builtIn) {
+        PackageManifest manifest = one.manifest();
+        return Release.parse(builtIn)
+                .map(own ->
+                        !own.equals(manifest.version())
+                                && !rollout(manifest.name()).isDowngrade(own, manifest.version()))
+                .orElse(true);
+    }
+
+    private Path failed(String sha256) {
+        return home.resolve("failed").resolve(sha256);
+    }
+
+    Optional<String> failure(Unpacked agent) throws IOException {
+        Path file = failed(agent.sha256());
+        return Files.exists(file) ? Optional.of(Files.readString(file)) : Optional.empty();
+    }
+
+    void fail(Unpacked agent, String why) throws IOException {
+        DurableFile.write(place("failed", agent.sha256()), why.getBytes(UTF_8));
+    }
+
+    /** Lets an agent that has failed try again. */
+    void forgive(Unpacked agent) throws IOException {
+        Files.deleteIfExists(failed(agent.sha256()));
+    }
+}

@@ -1,0 +1,85 @@
+package io.holdfast.agent.push;
+
+import io.holdfast.agent.MethodHost;
+import io.holdfast.agent.method.Method;
+import io.holdfast.agent.packages.PackageManifest;
+import io.holdfast.standard.Release;
+import java.io.IOException;
+import java.net.URL;
+import java.net.URLClassLoader;
+import java.util.Objects;
+import java.util.regex.Pattern;
+
+/**
+ * The class loader of the package {@code files}, the one method that runs inside the agent. It looks into the package's jars
+ * first. What the method and its agent hand each other comes from the agent.
+ */
+final class MethodClassLoader extends URLClassLoader {
+    private static final Release FIRST_WITH_PACKAGES = new Release(0, 2, 0);
+    private static final Pattern SHARED =
+            Pattern.compile(
+                    "(java|javax|org\\.slf4j|io\\.grpc|com\\.google\\.protobuf|io\\.holdfast(?!\\.agent\\.files\\.))\\..*");
+
+    static {
+        registerAsParallelCapable();
+    }
+
+    private MethodClassLoader(String name, URL[] jars) {
+        super(name, jars, MethodClassLoader.class.getClassLoader());
+    }
+
+    /** Whether a package that was compiled against this release runs here: later releases only add to its interfaces. */
+    private static boolean isCompatible(Release agent) {
+        Release withoutPatch = new Release(agent.major(), agent.minor(), 0);
+        return withoutPatch.compareTo(FIRST_WITH_PACKAGES) >= 0
+                && withoutPatch.compareTo(Release.CURRENT) <= 0;
+    }
+
+    /** Makes the method of a package. @throws IllegalArgumentException saying why it cannot serve */
+    static Method load(
+            InstalledPackages.Unpacked one, PackageManifest.PartOfAgent code, MethodHost host) {
+        PackageManifest manifest = one.manifest();
+        if (!isCompatible(code.agent())) {
+            throw new IllegalArgumentException(
+                    "it is made for agent " + code.agent() + ", and this is " + Release.CURRENT);
+        }
+        try {
+            MethodClassLoader loader =
+                    new MethodClassLoader(manifest.title(), StreamingClassMain.jars(one.folder()));
+            Class<? extends Method> type =
+                    loader.loadClass(code.className()).asSubclass(Method.class);
+            if (!loader.equals(type.getClassLoader())) {
+                throw new ClassNotFoundException(code.className() + " is in none of its jars");
+            }
+            String version = manifest.version().toString();
+            Method method =
+                    type.getConstructor(MethodHost.class)
+                            .newInstance(
+                                    new MethodHost(
+                                            version, host.dataDir(), host.workers(), host.clock()));
+            if (!method.name().equals(manifest.name()) || !method.version().equals(version)) {
+                throw new InstantiationException(
+                        "it calls itself " + method.name() + " " + method.version());
+            }
+            return method;
+        } catch (IOException | ReflectiveOperationException | LinkageError | RuntimeException e) {
+            throw new IllegalArgumentException(
+                    "its class cannot be loaded: " + Objects.requireNonNullElse(e.getCause(), e),
+                    e);
+        }
+    }
+
+    @Override
+    protected Class<?> loadClass(String name, boolean resolve) throws ClassNotFoundException {
+        synchronized (getClassLoadingLock(name)) {
+            Class<?> known = findLoadedClass(name);
+            if (known != null) {
+                return known;
+            }
+            return SHARED.matcher(name).matches()
+                            || findResource(name.replace('.', '/') + ".class") == null
+                    ? super.loadClass(name, resolve)
+                    : findClass(name);
+        }
+    }
+}

@@ -1,0 +1,340 @@
+package io.holdfast.agent.push;
+
+import com.google.common.util.concurrent.Uninterruptibles;
+import io.holdfast.agent.MethodHost;
+import io.holdfast.agent.files.RestoreSpaceBudget;
+import io.holdfast.agent.files.TreeRemoval;
+import io.holdfast.agent.method.Parameters;
+import io.holdfast.agent.packages.PackageManifest;
+import io.holdfast.agent.piece.JobFailed;
+import io.holdfast.agent.piece.JobMonitor;
+import io.holdfast.agent.piece.JobThreads;
+import io.holdfast.agent.stream.ExternalProgram;
+import io.holdfast.agent.stream.StoredDump;
+import io.holdfast.agent.stream.StreamMethod;
+import io.holdfast.standard.Identifier;
+import io.holdfast.standard.TimeSpan;
+import io.holdfast.transport.wire.RpcErrors;
+import java.io.IOException;
+import java.io.InputStream;
+import java.io.OutputStream;
+import java.io.UncheckedIOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.Future;
+import java.util.concurrent.FutureTask;
+import java.util.concurrent.TimeUnit;
+import java.util.stream.Stream;
+
+/**
+ * The method of a package whose program speaks the stream contract. {@code PROGRAM backup LOCATION PARAMETERS} writes a
+ * stream, {@code PROGRAM restore LOCATION PARAMETERS} reads it again; both run in a {@link ProgramSandbox}. The program of a
+ * class is {@link StreamingClassMain}. Thread-safe.
+ */
+final class PackageProgramMethod implements StreamMethod {
+    /** What any program needs to start, and to know users, times and hosts. None of it is a secret. */
+    private static final List<String> SYSTEM =
+            Stream.of(
+                            "/usr /bin /sbin /lib /lib64 /proc /sys/devices/system/cpu /sys/fs/cgroup",
+                            "/dev/zero /dev/random /dev/urandom /etc/ld.so.cache /etc/localtime",
+                            "/etc/passwd /etc/group /etc/nsswitch.conf /etc/hosts /etc/resolv.conf",
+                            "/etc/ssl/certs /etc/ssl/openssl.cnf")
+                    .flatMap(line -> Stream.of(line.split(" ")))
+                    .toList();
+
+    private static final Duration LOOK = Duration.ofMillis(50);
+
+    private final InstalledPackages.Unpacked unpacked;
+    private final PackageManifest manifest;
+    private final PackageManifest.Confined code;
+    private final PackageManifest.Access touches;
+    private final Path scratch;
+
+    /** The agent's own folders: who reads them has the client's keys, and who writes them is the agent. */
+    private final List<Path> own;
+
+    PackageProgramMethod(
+            InstalledPackages.Unpacked unpacked,
+            PackageManifest.Confined code,
+            MethodHost host,
+            Optional<Path> identity) {
+        this.unpacked = unpacked;
+        this.manifest = unpacked.manifest();
+        this.code = code;
+        this.touches = code.touches();
+        this.scratch = scratch(host);
+        this.own = Stream.concat(Stream.of(host.dataDir()), identity.stream()).toList();
+    }
+
+    /** Each run has a folder in this one. */
+    static Path scratch(MethodHost host) {
+        return InstalledPackages.home(host.dataDir()).resolve("scratch");
+    }
+
+    @Override
+    public String name() {
+        return manifest.name();
+    }
+
+    @Override
+    public String version() {
+        return manifest.version().toString();
+    }
+
+    @Override
+    public Parameters sourceParameters() {
+        return manifest.backup();
+    }
+
+    @Override
+    public Parameters targetParameters() {
+        return StreamMethod.restoring(manifest.restore().words(), manifest.restore().keys());
+    }
+
+    @Override
+    public Dumper dump(Identifier input) {
+        List<String> arguments = arguments("backup", input, manifest.backup());
+        return dump -> {
+            requireApart(input.location());
+            run(
+                    arguments,
+                    dump::open,
+                    stream -> {
+                        var _ = dump.add(code.stream(), stream);
+                    });
+        };
+    }
+
+    @Override
+    public Loader load(Identifier output) {
+        List<String> arguments = arguments("restore", output, manifest.restore());
+        return stored -> {
+            String what = stored.size(code.stream()) + " bytes";
+            if (touches.owners() || touches.network() || !touches.write().isEmpty()) {
+                stored.requireTrusted(manifest.title() + " can change more than its target");
+            }
+            requireApart(output.location());
+            if (touches.location()) {
+                prepare(Path.of(output.location()), stored);
+            }
+            if (stored.dryRun()) {
+                return manifest.title() + " would be given " + what + " for " + output.location();
+            }
+            run(
+                    arguments,
+                    program ->
+                            program.with("HOLDFAST_OVERWRITE", String.valueOf(stored.overwrite()))
+                                    .output(stored.monitor(), stored.open(code.stream())),
+                    said -> {
+                        if (stored.foreign() && touches.location()) {
+                            awaitWithin(RestoreSpaceBudget.watch(Path.of(output.location())), said);
+                        } else {
+                            said.transferTo(OutputStream.nullOutputStream());
+                        }
+                    });
+            return manifest.title() + " has restored " + output.location();
+        };
+    }
+
+    /** Waits for a program's end, and kills it at the reserve of its disk: it can make any number of bytes of a short stream. */
+    private void awaitWithin(JobMonitor.Disk disk, InputStream said) throws IOException {
+        FutureTask<Long> ended =
+                new FutureTask<>(() -> said.transferTo(OutputStream.nullOutputStream()));
+        Thread reading = Thread.ofVirtual().name("program").start(ended);
+        while (reading.isAlive()) {
+            if (disk.isFull(0)) {
+                throw new JobFailed(
+                        manifest.title()
+                                + " was ended: it would fill its disk, of which a reserve is kept. What it has written stays");
+            }
+            Uninterruptibles.joinUninterruptibly(reading, LOOK);
+        }
+        if (ended.state() == Future.State.FAILED) {
+            JobThreads.rethrow(ended.exceptionNow());
+        }
+    }
+
+    /** The verb, the location, and those parameters that are the program's own. */
+    private List<String> arguments(String verb, Identifier identifier, Parameters own) {
+        String location = identifier.location();
+        if (touches.location() ? !location.startsWith("/") : location.startsWith("-")) {
+            throw RpcErrors.refused(
+                    "Refused "
+                            + identifier
+                            + ": its location "
+                            + (touches.location()
+                                    ? "is no absolute path"
+                                    : "begins like an option"),
+                    touches.location() ? "Write " + name() + ":///PATH" : "Correct it");
+        }
+        List<String> arguments = new ArrayList<>(List.of(verb, location));
+        for (Identifier.Param param : identifier.params().stream().skip(1).toList()) {
+            switch (param) {
+                case Identifier.Param.Positional(String word) when own.words().contains(word) ->
+                        arguments.add(word);
+                case Identifier.Param.KeyValue(String key, String value)
+                        when own.keys().contains(key) ->
+                        arguments.add(key + ":" + value);
+                default -> {} // the node's, for any restore
+            }
+        }
+        return arguments;
+    }
+
+    /** Landlock allows whole folders, so no folder that the program gets may hold one of the agent's. */
+    private void requireApart(String location) throws IOException {
+        List<String> paths = new ArrayList<>(touches.read());
+        paths.addAll(touches.write());
+        if (touches.location()) {
+            paths.add(location);
+        }
+        for (Path folder : own) {
+            Path secret = real(folder);
+            Optional<String> reaches =
+                    Stream.concat(
+                                    paths.stream()
+                                            .filter(path -> real(Path.of(path)).startsWith(secret)),
+                                    Stream.concat(paths.stream(), SYSTEM.stream())
+                                            .filter(path -> secret.startsWith(real(Path.of(path)))))
+                            .findFirst();
+            if (reaches.isPresent()) {
+                throw new JobFailed(
+                        "%s was not run: with %s it would get the agent's own folder %s. Name the folders beside that"
+                                .formatted(manifest.title(), reaches.get(), secret));
+            }
+        }
+    }
+
+    /** A path with the symlinks resolved in as much of it as exists. */
+    private static Path real(Path path) {
+        Path absolute = path.toAbsolutePath();
+        try {
+            return absolute.toRealPath();
+        } catch (IOException e) {
+            Path parent = absolute.getParent();
+            return parent == null
+                    ? absolute
+                    : real(parent).resolve(parent.relativize(absolute)).normalize();
+        }
+    }
+
+    /** Makes the folder that a restore writes, and keeps the program away from one that holds anything. */
+    private static void prepare(Path target, StoredDump stored) throws IOException {
+        if (!real(target).equals(target.normalize())) {
+            throw new JobFailed(
+                    target + " leads through a symlink; name the real path, " + real(target));
+        }
+        if (Files.notExists(target)) {
+            if (!stored.dryRun()) {
+                Files.createDirectories(target);
+            }
+        } else if (!stored.overwrite() && !isEmptyFolder(target)) {
+            throw new JobFailed(
+                    target
+                            + " is not empty; nothing was restored. Name another, or give --overwrite");
+        }
+    }
+
+    private static boolean isEmptyFolder(Path path) throws IOException {
+        if (!Files.isDirectory(path)) {
+            return false;
+        }
+        try (Stream<Path> names = Files.list(path)) {
+            return names.findAny().isEmpty();
+        }
+    }
+
+    private interface Start {
+        /** @return the program's output; closing it kills the program */
+        InputStream of(ExternalProgram program) throws IOException;
+    }
+
+    private interface Reading {
+        void of(InputStream output) throws IOException;
+    }
+
+    /** Runs the program in a folder of its own, for no longer than its limit. */
+    private void run(List<String> arguments, Start start, Reading reading) throws IOException {
+        Path temp = Files.createTempDirectory(Files.createDirectories(scratch), "run");
+        Duration limit = code.limits().time();
+        CompletableFuture<Boolean> late = new CompletableFuture<>();
+        ExternalProgram program =
+                ExternalProgram.of(manifest.title(), sandbox(arguments, temp).wrap())
+                        .in(unpacked.folder())
+                        .with("HOME", temp.toString())
+                        .with("TMPDIR", temp.toString());
+        try (InputStream output = start.of(program)) {
+            var _ =
+                    late.completeOnTimeout(true, limit.toMillis(), TimeUnit.MILLISECONDS)
+                            .thenAcceptAsync(_ -> kill(output));
+            reading.of(output);
+        } catch (IOException e) {
+            throw late.getNow(false)
+                    ? new JobFailed(
+                            manifest.title()
+                                    + " was ended: its package allows it "
+                                    + TimeSpan.of(limit))
+                    : e;
+        } finally {
+            late.complete(false);
+            TreeRemoval.remove(temp);
+        }
+    }
+
+    private static void kill(InputStream output) {
+        try {
+            output.close();
+        } catch (IOException e) {
+            throw new UncheckedIOException(e);
+        }
+    }
+
+    private ProgramSandbox sandbox(List<String> arguments, Path temp) {
+        boolean restores = arguments.getFirst().equals("restore");
+        List<String> read = new ArrayList<>(SYSTEM);
+        read.addAll(touches.read());
+        read.add(unpacked.folder().toString());
+        List<String> write = new ArrayList<>(touches.write());
+        write.addAll(List.of("/dev/null", temp.toString()));
+        List<String> command = ProgramSandbox.command(unpacked.folder(), code.command());
+        if (code.command().getFirst().equals(PackageManifest.JAVA)) {
+            read.add(ProgramSandbox.runtime());
+            command.addAll(
+                    1,
+                    List.of(
+                            "-Xms8m",
+                            "-Xmx" + (code.limits().memoryBytes() >> 21) + "m",
+                            "-XX:+UseSerialGC",
+                            "-XX:-UsePerfData",
+                            "-Xlog:disable",
+                            "-Djava.io.tmpdir=" + temp));
+        }
+        if (!code.className().isEmpty()) {
+            String classes = ProgramSandbox.place(StreamingClassMain.class);
+            read.add(classes);
+            command.addAll(
+                    List.of(
+                            "-XX:+DisplayVMOutputToStderr",
+                            "-cp",
+                            classes,
+                            StreamingClassMain.class.getName(),
+                            code.className()));
+        }
+        command.addAll(arguments);
+        return new ProgramSandbox(
+                read,
+                write,
+                touches.location() ? arguments.get(1) : "",
+                restores,
+                restores && touches.owners(),
+                touches.network(),
+                code.limits().memoryBytes(),
+                code.limits().files(),
+                command);
+    }
+}

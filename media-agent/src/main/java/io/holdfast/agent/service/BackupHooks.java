@@ -1,0 +1,223 @@
+package io.holdfast.agent.service;
+
+import io.holdfast.agent.piece.JobMonitor;
+import io.holdfast.agent.stream.AdminConfigFiles;
+import io.holdfast.agent.stream.ProgramOutput;
+import io.holdfast.standard.BackupRules;
+import java.io.IOException;
+import java.io.InputStream;
+import java.io.OutputStream;
+import java.nio.charset.StandardCharsets;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.List;
+import java.util.Map;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.function.Consumer;
+
+/**
+ * Programs of a client's administrator that run before and after a backup, as to freeze a database. An order gives
+ * a name alone, and no command: the program lies in a folder of the agent, where nobody but the agent's user and root may
+ * write. A node runs the programs of alerts in the same way. Thread-safe.
+ */
+public final class BackupHooks {
+    private static final long POLL_MILLIS = 100;
+
+    /**
+     * Passes a program's output on, and discards it once the agent is gone. A service that the program starts inherits its
+     * stdout, and would die of SIGPIPE without a reader. The relay ends with the last writer.
+     */
+    private static final List<String> RELAY =
+            List.of("/bin/sh", "-c", "cat 2>/dev/null; exec cat >/dev/null");
+
+    private final Path folder;
+
+    private final String runner;
+    private final String namer;
+
+    /** @param folder where an agent's programs are; it need not exist */
+    BackupHooks(Path folder) {
+        this(folder, "agent", "client");
+    }
+
+    /**
+     * Programs in a folder, which need not exist.
+     *
+     * @param runner who runs them, for errors: {@code node}
+     * @param namer what names them, for errors: {@code alert}
+     */
+    public BackupHooks(Path folder, String runner, String namer) {
+        this.folder = folder;
+        this.runner = runner;
+        this.namer = namer;
+    }
+
+    /** Asked while a program runs; what it throws ends the program. */
+    private interface Watch {
+        void look() throws IOException;
+    }
+
+    /**
+     * Runs a program, and waits until it has ended.
+     *
+     * @param tells what the program gets to know, as environment variables
+     * @param stops whether it is ended when the job is cancelled
+     * @throws io.holdfast.standard.FormatException when the name leads elsewhere
+     * @throws IOException when it is not there, may not run, fails, or takes too long: then it has been ended, with all
+     *     that it had started
+     */
+    void run(
+            String name,
+            Duration limit,
+            Map<String, String> tells,
+            JobMonitor monitor,
+            boolean stops)
+            throws IOException {
+        run(
+                name,
+                limit,
+                tells,
+                new byte[0],
+                line -> monitor.say(name, line),
+                stops ? monitor::checkCancelled : () -> {});
+    }
+
+    /**
+     * Runs a program that may read some input, and waits until it has ended.
+     *
+     * @throws IOException when it may not run, takes too long, or fails: then with its last line
+     */
+    public void run(String name, Duration limit, Map<String, String> tells, byte[] input)
+            throws IOException {
+        run(name, limit, tells, input, _ -> {}, () -> {});
+    }
+
+    private void run(
+            String name,
+            Duration limit,
+            Map<String, String> tells,
+            byte[] input,
+            Consumer<String> says,
+            Watch watch)
+            throws IOException {
+        requireOwn(name);
+        Path program = folder.resolve(name);
+        ProcessBuilder builder =
+                new ProcessBuilder(program.toString())
+                        .directory(folder.toFile())
+                        .redirectErrorStream(true);
+        builder.environment().putAll(tells);
+        requireUnixLineEnds(program);
+        List<Process> pipeline =
+                ProcessBuilder.startPipeline(List.of(builder, new ProcessBuilder(RELAY)));
+        Process process = pipeline.getFirst();
+        Thread.ofVirtual().start(() -> feed(process, input));
+        AtomicBoolean over = new AtomicBoolean();
+        ProgramOutput said =
+                new ProgramOutput(line -> {
+                    if (!over.get()) {
+                        says.accept(line);
+                    }
+                });
+        // Not virtual: reading a pipe would hold a carrier thread for as long as a service lives.
+        Thread reader =
+                Thread.ofPlatform()
+                        .name("hook-" + name)
+                        .daemon()
+                        .start(() -> read(pipeline.getLast(), said));
+        long end = System.nanoTime() + limit.toNanos();
+        try {
+            while (!process.waitFor(POLL_MILLIS, TimeUnit.MILLISECONDS)) {
+                watch.look();
+                if (System.nanoTime() - end > 0) {
+                    throw new IOException(
+                            "Program "
+                                    + name
+                                    + " was ended: it took more than "
+                                    + limit.toSeconds()
+                                    + " s");
+                }
+            }
+            reader.join(1_000);
+        } catch (InterruptedException e) {
+            Thread.currentThread().interrupt();
+            throw new IOException("Program " + name + " was ended: the " + runner + " stops", e);
+        } finally {
+            over.set(true);
+            if (process.isAlive()) {
+                process.descendants().forEach(ProcessHandle::destroyForcibly);
+                process.destroyForcibly();
+            }
+        }
+        if (process.exitValue() != 0) {
+            throw new IOException(
+                    "Program "
+                            + name
+                            + " failed with exit code "
+                            + process.exitValue()
+                            + (said.lastLine().isEmpty() ? "" : ": " + said.lastLine()));
+        }
+    }
+
+    private static void requireUnixLineEnds(Path program) throws IOException {
+        if (!Files.isReadable(program)) {
+            return;
+        }
+        try (InputStream in = Files.newInputStream(program)) {
+            if (new String(in.readNBytes(256), StandardCharsets.ISO_8859_1)
+                    .matches("(?s)#![^\n]*\r.*")) {
+                throw new IOException(
+                        "Program "
+                                + program
+                                + " has Windows line ends (CRLF), so its #! line names no interpreter. Save it with LF line ends");
+            }
+        }
+    }
+
+    private static void feed(Process process, byte[] input) {
+        try (OutputStream in = process.getOutputStream()) {
+            in.write(input);
+        } catch (IOException e) {
+            // It need not read: its exit code counts.
+        }
+    }
+
+    private static void read(Process process, ProgramOutput said) {
+        try (InputStream output = process.getInputStream()) {
+            said.read(output);
+        } catch (IOException e) {
+            // It was ended, and what it had to say with it.
+        }
+    }
+
+    /** Refuses a program that is not there, or that others may change. @throws IOException saying which */
+    public void requireOwn(String name) throws IOException {
+        BackupRules.requireProgram(name);
+        Path program = folder.resolve(name);
+        if (!Files.isRegularFile(program)) {
+            throw new IOException(
+                    "There is no program "
+                            + name
+                            + " in "
+                            + folder
+                            + " that this "
+                            + runner
+                            + " may run. Put it there, or correct the "
+                            + namer);
+        }
+        AdminConfigFiles.requireExecutable(program);
+        for (Path path : new Path[] {folder, program.toRealPath()}) {
+            if (!AdminConfigFiles.isOwn(path)) {
+                throw new IOException(
+                        "Others than root and the "
+                                + runner
+                                + "'s own user may change "
+                                + path
+                                + ", so it was not run. Correct its owner, and: chmod go-w "
+                                + path);
+            }
+        }
+    }
+}

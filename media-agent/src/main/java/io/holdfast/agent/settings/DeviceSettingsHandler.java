@@ -1,0 +1,240 @@
+package io.holdfast.agent.settings;
+
+import io.holdfast.agent.orders.GroupRestoreOrders;
+import io.holdfast.agent.orders.SettingsPieceCodec;
+import io.holdfast.agent.piece.PieceKey;
+import io.holdfast.agent.proto.v1.Grant;
+import io.holdfast.agent.proto.v1.GroupOrder;
+import io.holdfast.agent.proto.v1.ReadSettingsReply;
+import io.holdfast.agent.proto.v1.ReadSettingsRequest;
+import io.holdfast.agent.proto.v1.Setting;
+import io.holdfast.agent.proto.v1.SettingsDocument;
+import io.holdfast.agent.proto.v1.WriteSettingsReply;
+import io.holdfast.agent.proto.v1.WriteSettingsRequest;
+import io.holdfast.chunk.ClientKeys;
+import io.holdfast.chunk.Reference;
+import io.holdfast.chunk.WrongKey;
+import io.holdfast.common.LogSanitizer;
+import io.holdfast.standard.CatalogRecord;
+import io.holdfast.standard.Identifier;
+import io.holdfast.standard.TagRule;
+import io.holdfast.transport.wire.RemoteException;
+import io.holdfast.transport.wire.WireCodec;
+import java.io.IOException;
+import java.time.Duration;
+import java.time.Instant;
+import java.time.InstantSource;
+import java.util.List;
+import java.util.Optional;
+import java.util.UUID;
+import java.util.function.Supplier;
+
+/**
+ * Handles {@code READ:SETTINGS} and {@code WRITE:SETTINGS} on a device, for an authenticated node. For one
+ * thread at a time.
+ *
+ * <table>
+ * <caption>Whose settings a device takes</caption>
+ * <tr><th>piece</th><th>who must have signed</th><th>tag</th></tr>
+ * <tr><td>its own</td><td>nobody: only its own secret opens it</td><td>any</td></tr>
+ * <tr><td>another's, by a grant</td><td>an operator</td><td>the device's own</td></tr>
+ * <tr><td>another's, by a group's order</td><td>an operator, within seven days, and after the last order that the
+ *     device has obeyed</td><td>as the order's rules say</td></tr>
+ * </table>
+ */
+public final class DeviceSettingsHandler {
+
+    /** How far the operator's clock may be ahead. A wrong one would else bar all later orders. */
+    private static final Duration AHEAD = Duration.ofDays(1);
+
+    private final Supplier<ClientKeys> keys;
+    private final Trust trust;
+    private final OrderStore memory;
+    private final InstantSource clock;
+
+    /** The device's own key, and whom it believes. */
+    public interface Trust {
+        /** The client that its certificate names. */
+        UUID client();
+
+        /** The key in its certificate. */
+        GroupRestoreOrders.Agreement key();
+
+        /** What an order says. @throws WrongKey unless an operator has signed it */
+        GroupRestoreOrders.Terms verify(GroupOrder order) throws WrongKey;
+
+        /** What opens the piece of an operator's grant. */
+        PieceKey open(Grant grant);
+    }
+
+    /** Keeps the last order that was obeyed, through a loss of power. */
+    public interface OrderStore {
+        /** Empty before the first one. */
+        Optional<Obeyed> last() throws IOException;
+
+        /** Durable when it returns. */
+        void keep(Obeyed order) throws IOException;
+    }
+
+    /**
+     * A group's order that the device has obeyed.
+     *
+     * @param changed whether that has changed its settings
+     */
+    public record Obeyed(UUID job, Instant end, boolean changed) {}
+
+    /** A device with the keys of its client. */
+    public DeviceSettingsHandler(
+            Supplier<ClientKeys> keys, Trust trust, OrderStore memory, InstantSource clock) {
+        this.keys = keys;
+        this.trust = trust;
+        this.memory = memory;
+        this.clock = clock;
+    }
+
+    /** Answers the tag, and for a backup the sealed settings. */
+    public ReadSettingsReply read(ReadSettingsRequest request, SettingsAdapter adapter)
+            throws IOException {
+        require(request.getIdentifier(), "READ");
+        String tag = TagRule.requireTag(adapter.tag());
+        ReadSettingsReply.Builder reply = ReadSettingsReply.newBuilder().setTag(tag);
+        if (request.hasFields()) {
+            CatalogRecord ordered =
+                    WireCodec.record(
+                            WireCodec.uuid(request.getPiece(), "piece id"), request.getFields());
+            // Else a node could have the device seal a header in the name of a reference device.
+            if (!ordered.client().equals(keys.get().client())) {
+                throw new IOException(
+                        "This device is client "
+                                + keys.get().client()
+                                + ", not "
+                                + ordered.client());
+            }
+            UUID job = WireCodec.uuid(request.getJob(), "job id");
+            reply.setPiece(SettingsPieceCodec.seal(tag, adapter.read(), ordered, job, keys.get()));
+        }
+        return reply.build();
+    }
+
+    /** Writes settings, where the table of this class allows it and they are others than the device has. */
+    public WriteSettingsReply write(WriteSettingsRequest request, SettingsAdapter adapter)
+            throws IOException {
+        require(request.getIdentifier(), "WRITE");
+        return switch (request.getByCase()) {
+            case BY_NOT_SET ->
+                    apply(
+                            request,
+                            adapter,
+                            SettingsPieceCodec.open(
+                                    request.getPiece(), own -> own.open(keys.get())));
+            case GRANT -> granted(request, adapter);
+            case GROUP -> ordered(request, adapter);
+        };
+    }
+
+    private WriteSettingsReply granted(WriteSettingsRequest request, SettingsAdapter adapter)
+            throws IOException {
+        SettingsDocument document =
+                SettingsPieceCodec.open(request.getPiece(), trust.open(request.getGrant()));
+        String tag = adapter.tag();
+        if (!document.getTag().equals(tag)) {
+            throw new IOException(
+                    "The settings are for the tag '%s', and this device has '%s'. Only a group restore has rules for that"
+                            .formatted(LogSanitizer.of(document.getTag(), 200), tag));
+        }
+        return apply(request, adapter, document);
+    }
+
+    private WriteSettingsReply ordered(WriteSettingsRequest request, SettingsAdapter adapter)
+            throws IOException {
+        GroupRestoreOrders.Terms order;
+        Reference root;
+        try {
+            order = trust.verify(request.getGroup().getOrder());
+            root =
+                    order.root(
+                            adapter.tag(),
+                            trust.client(),
+                            trust.key(),
+                            request.getGroup().getPadsList());
+        } catch (WrongKey e) {
+            throw new IOException("This device does not obey " + e.getMessage(), e);
+        }
+        Instant now = clock.instant();
+        if (now.isAfter(order.end())
+                || order.end().isAfter(now.plus(GroupRestoreOrders.LIFE).plus(AHEAD))) {
+            throw new IOException(
+                    "The order is good for the seven days until %s, and this device's clock says %s"
+                            .formatted(order.end(), now));
+        }
+        SettingsDocument document =
+                SettingsPieceCodec.open(
+                        request.getPiece(),
+                        header -> {
+                            if (!header.root().equals(root.id())) {
+                                throw new WrongKey(
+                                        "the piece: the order gives another one to its tag");
+                            }
+                            return root;
+                        });
+        Optional<Obeyed> last = memory.last();
+        if (last.isPresent() && last.get().job().equals(order.job())) {
+            return reply(last.get().changed(), document);
+        }
+        if (last.isPresent() && !order.end().isAfter(last.get().end())) {
+            throw new IOException(
+                    "This device has obeyed a later group restore, " + last.get().job());
+        }
+        WriteSettingsReply reply = apply(request, adapter, document);
+        if (!request.getDryRun()) {
+            memory.keep(new Obeyed(order.job(), order.end(), reply.getChanged()));
+        }
+        return reply;
+    }
+
+    private static WriteSettingsReply apply(
+            WriteSettingsRequest request, SettingsAdapter adapter, SettingsDocument document)
+            throws IOException {
+        boolean differs = !has(adapter, document.getSettingsList());
+        if (differs && !request.getDryRun()) {
+            adapter.write(document.getSettingsList());
+        }
+        return reply(differs, document);
+    }
+
+    private static boolean has(SettingsAdapter adapter, List<Setting> settings) throws IOException {
+        try {
+            return adapter.read().equals(settings);
+        } catch (RemoteException e) {
+            throw e;
+        } catch (IOException e) {
+            return false; // settings that are lost or spoilt are what a restore is for
+        }
+    }
+
+    private static WriteSettingsReply reply(boolean changed, SettingsDocument document) {
+        return WriteSettingsReply.newBuilder()
+                .setChanged(changed)
+                .setSettings(document.getSettingsCount())
+                .setBytes(document.getSerializedSize())
+                .build();
+    }
+
+    private static void require(String text, String direction) throws IOException {
+        Identifier identifier = Identifier.parse(text);
+        if (!identifier.method().equals(direction)
+                || !SettingsPieceCodec.isNamedBy(identifier)
+                || !List.of(SettingsPieceCodec.TAG, SettingsPieceCodec.TAG_AND_SETTINGS)
+                        .contains(identifier.location())) {
+            throw new IOException(
+                    "Refused %s: expected %s:%s?%s"
+                            .formatted(
+                                    identifier,
+                                    direction,
+                                    SettingsPieceCodec.METHOD,
+                                    direction.equals("READ")
+                                            ? SettingsPieceCodec.TAG
+                                            : SettingsPieceCodec.TAG_AND_SETTINGS));
+        }
+    }
+}

@@ -1,0 +1,267 @@
+package io.holdfast.agent.settings;
+
+import static java.nio.file.LinkOption.NOFOLLOW_LINKS;
+
+import com.google.protobuf.ByteString;
+import io.holdfast.agent.files.TreeRemoval;
+import io.holdfast.agent.orders.SettingsPieceCodec;
+import io.holdfast.agent.proto.v1.Setting;
+import io.holdfast.common.DurableFile;
+import io.holdfast.standard.TagRule;
+import java.io.IOException;
+import java.io.InputStream;
+import java.nio.channels.Channels;
+import java.nio.channels.FileChannel;
+import java.nio.file.DirectoryIteratorException;
+import java.nio.file.DirectoryStream;
+import java.nio.file.Files;
+import java.nio.file.InvalidPathException;
+import java.nio.file.Path;
+import java.nio.file.SecureDirectoryStream;
+import java.nio.file.StandardCopyOption;
+import java.nio.file.StandardOpenOption;
+import java.nio.file.attribute.PosixFileAttributeView;
+import java.nio.file.attribute.PosixFileAttributes;
+import java.nio.file.attribute.PosixFilePermission;
+import java.nio.file.attribute.PosixFilePermissions;
+import java.nio.file.attribute.UserPrincipalLookupService;
+import java.nio.file.attribute.UserPrincipalNotFoundException;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Set;
+import java.util.SortedMap;
+import java.util.TreeMap;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
+
+/**
+ * The settings in a folder, as {@code /etc/chrony}: files, folders and symlinks, with their nine permission bits and the
+ * names of their owners. The folder itself is the setting with the empty name.
+ *
+ * <p>A restore builds the new folder in a closed one beside the old, and then renames both. So a program finds all the old
+ * settings or all the new ones, and nobody can swap a path while root writes. The next call finishes what a loss of power
+ * has interrupted. Only root and the agent's user may write in the folder's parent.
+ *
+ * @param keep names of files at the top that are this one device's own, as its keys: neither backed up nor replaced
+ */
+record FolderSettingsAdapter(Path folder, List<TagRule> keep, SettingsAdapterFactory.Tag finder)
+        implements SettingsAdapter {
+    private static final int DEEPEST = 16;
+
+    /** From the highest bit of a mode to the lowest. */
+    private static final List<PosixFilePermission> BITS = List.of(PosixFilePermission.values());
+
+    private Path work() {
+        return folder.resolveSibling("." + folder.getFileName() + ".holdfast");
+    }
+
+    @Override
+    public String tag() throws IOException {
+        settle();
+        return finder.get();
+    }
+
+    /** Where the old folder was moved away, the new one is whole. All else is a leftover. */
+    private void settle() throws IOException {
+        if (Files.exists(work().resolve("old"), NOFOLLOW_LINKS)
+                && Files.exists(work().resolve("new"), NOFOLLOW_LINKS)
+                && Files.notExists(folder, NOFOLLOW_LINKS)) {
+            Files.move(work().resolve("new"), folder, StandardCopyOption.ATOMIC_MOVE);
+            DurableFile.syncParent(folder);
+        }
+        TreeRemoval.remove(work());
+    }
+
+    private boolean isKept(String name) {
+        return !name.isEmpty() && !name.contains("/") && TagRule.choose(keep, name).isPresent();
+    }
+
+    @Override
+    public List<Setting> read() throws IOException {
+        settle();
+        try (DirectoryStream<Path> parent =
+                Files.newDirectoryStream(Objects.requireNonNull(folder.getParent()))) {
+            Walk walk = new Walk();
+            walk.add((SecureDirectoryStream<Path>) parent, folder, "", 0);
+            return List.copyOf(walk.found.values());
+        } catch (DirectoryIteratorException e) {
+            throw Objects.requireNonNull(e.getCause());
+        }
+    }
+
+    /** Goes from the descriptor of each folder, and follows no symlink. */
+    private final class Walk {
+        final SortedMap<String, Setting> found = new TreeMap<>();
+        private long bytes;
+
+        void add(SecureDirectoryStream<Path> parent, Path path, String name, int depth)
+                throws IOException {
+            Path last = Objects.requireNonNull(path.getFileName());
+            PosixFileAttributes is =
+                    parent.getFileAttributeView(last, PosixFileAttributeView.class, NOFOLLOW_LINKS)
+                            .readAttributes();
+            if (depth > DEEPEST
+                    || is.isOther()
+                    || name.contains("\uFFFD")
+                    || (depth == 0 && !is.isDirectory())) {
+                throw new IOException(
+                        path
+                                + " is no setting: expected a folder with files, symlinks and folders, named in UTF-8, at most "
+                                + DEEPEST
+                                + " deep");
+            }
+            Setting.Builder setting = Setting.newBuilder().setName(name);
+            if (is.isSymbolicLink()) {
+                setting.setKind(Setting.Kind.LINK)
+                        .setValue(ByteString.copyFromUtf8(Files.readSymbolicLink(path).toString()));
+            } else {
+                setting.setUser(is.owner().getName())
+                        .setGroup(is.group().getName())
+                        .setMode(
+                                is.permissions().stream()
+                                        .mapToInt(bit -> 0400 >> BITS.indexOf(bit))
+                                        .sum());
+            }
+            if (is.isRegularFile()) {
+                try (InputStream in =
+                        Channels.newInputStream(
+                                parent.newByteChannel(
+                                        last, Set.of(StandardOpenOption.READ, NOFOLLOW_LINKS)))) {
+                    setting.setValue(
+                            ByteString.copyFrom(in.readNBytes(SettingsPieceCodec.MAX_BYTES + 1)));
+                }
+            }
+            found.put(
+                    name,
+                    (is.isDirectory() ? setting.setKind(Setting.Kind.FOLDER) : setting).build());
+            bytes += setting.getValue().size();
+            SettingsPieceCodec.requireSmall(found.size(), bytes);
+            if (is.isDirectory()) {
+                try (SecureDirectoryStream<Path> below =
+                        parent.newDirectoryStream(last, NOFOLLOW_LINKS)) {
+                    for (Path child : below) {
+                        String its = (name.isEmpty() ? "" : name + "/") + child.getFileName();
+                        if (!isKept(its)) {
+                            add(below, child, its, depth + 1);
+                        }
+                    }
+                }
+            }
+        }
+    }
+
+    @Override
+    public void write(List<Setting> all) throws IOException {
+        List<Setting> settings =
+                all.stream()
+                        .filter(setting -> !isKept(setting.getName().split("/", 2)[0]))
+                        .toList();
+        requireTree(settings);
+        settle();
+        boolean exists = Files.exists(folder, NOFOLLOW_LINKS);
+        if (exists && !Files.isDirectory(folder, NOFOLLOW_LINKS)) {
+            throw new IOException(
+                    folder + " is no folder; name the real one in " + SettingsAdapterFactory.FILE);
+        }
+        Files.createDirectory(work(), PosixFilePermissions.asFileAttribute(permissions(0700)));
+        try {
+            Path next = work().resolve("new");
+            for (Setting setting : settings) {
+                make(next.resolve(setting.getName()), setting);
+            }
+            if (exists) {
+                linkKept(next);
+            }
+            for (Setting setting : settings.reversed()) {
+                finish(next.resolve(setting.getName()), setting);
+            }
+            DurableFile.syncFolder(work());
+            if (exists) {
+                Files.move(folder, work().resolve("old"), StandardCopyOption.ATOMIC_MOVE);
+            }
+            Files.move(next, folder, StandardCopyOption.ATOMIC_MOVE);
+            DurableFile.syncParent(folder);
+        } catch (InvalidPathException e) {
+            throw new IOException(
+                    "The backup has a name or a symlink that no file system takes", e);
+        } finally {
+            settle();
+        }
+    }
+
+    /** Each name stands once, and in a folder that came before it: so none leads out, or through a symlink. */
+    private static void requireTree(List<Setting> settings) throws IOException {
+        if (settings.isEmpty()
+                || !settings.getFirst().getName().isEmpty()
+                || settings.getFirst().getKind() != Setting.Kind.FOLDER) {
+            throw new IOException("The backup is not of a folder");
+        }
+        Map<String, Setting.Kind> before = new HashMap<>(Map.of("", Setting.Kind.FOLDER));
+        for (Setting setting : settings.subList(1, settings.size())) {
+            String name = setting.getName();
+            String[] steps = name.split("/", -1);
+            if (steps.length > DEEPEST
+                    || Stream.of(steps).anyMatch(step -> step.matches("\\.{0,2}"))
+                    || before.get(name.substring(0, Math.max(0, name.lastIndexOf('/'))))
+                            != Setting.Kind.FOLDER
+                    || before.put(name, setting.getKind()) != null) {
+                throw new IOException(
+                        "The backup has a setting that is not in its folder; its device may be stolen");
+            }
+        }
+    }
+
+    private static void make(Path path, Setting setting) throws IOException {
+        switch (setting.getKind()) {
+            case FOLDER -> Files.createDirectory(path);
+            case LINK -> Files.createSymbolicLink(path, Path.of(setting.getValue().toStringUtf8()));
+            case VALUE ->
+                    Files.write(
+                            path, setting.getValue().toByteArray(), StandardOpenOption.CREATE_NEW);
+            case UNRECOGNIZED ->
+                    throw new IOException(
+                            "The backup has a kind of setting that this agent does not know");
+        }
+    }
+
+    private void linkKept(Path next) throws IOException {
+        try (DirectoryStream<Path> own =
+                Files.newDirectoryStream(
+                        folder, path -> isKept(String.valueOf(path.getFileName())))) {
+            for (Path path : own) {
+                if (Files.isDirectory(path, NOFOLLOW_LINKS)) {
+                    throw new IOException(path + " is a folder, and only files can be kept");
+                }
+                Files.createLink(next.resolve(path.getFileName()), path);
+            }
+        }
+    }
+
+    /** Gives a file or a folder to its owner, and makes it durable. */
+    private static void finish(Path path, Setting setting) throws IOException {
+        if (setting.getKind() == Setting.Kind.LINK) {
+            return;
+        }
+        UserPrincipalLookupService accounts = path.getFileSystem().getUserPrincipalLookupService();
+        PosixFileAttributeView view =
+                Files.getFileAttributeView(path, PosixFileAttributeView.class);
+        try (FileChannel open = FileChannel.open(path, StandardOpenOption.READ)) {
+            view.setGroup(accounts.lookupPrincipalByGroupName(setting.getGroup()));
+            view.setOwner(accounts.lookupPrincipalByName(setting.getUser()));
+            view.setPermissions(permissions(setting.getMode()));
+            open.force(true);
+        } catch (UserPrincipalNotFoundException e) {
+            throw new IOException(
+                    "This device has no user or group '" + e.getName() + "'; nothing was changed",
+                    e);
+        }
+    }
+
+    private static Set<PosixFilePermission> permissions(int mode) {
+        return BITS.stream()
+                .filter(bit -> (mode & (0400 >> BITS.indexOf(bit))) != 0)
+                .collect(Collectors.toSet());
+    }
+}

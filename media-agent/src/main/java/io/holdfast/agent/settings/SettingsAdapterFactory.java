@@ -1,0 +1,187 @@
+package io.holdfast.agent.settings;
+
+import io.holdfast.standard.FormatException;
+import io.holdfast.standard.Json;
+import io.holdfast.standard.JsonView;
+import io.holdfast.standard.TagRule;
+import io.holdfast.standard.TextFiles;
+import java.io.IOException;
+import java.io.InputStream;
+import java.net.URI;
+import java.net.URISyntaxException;
+import java.nio.file.Files;
+import java.nio.file.InvalidPathException;
+import java.nio.file.LinkOption;
+import java.nio.file.NoSuchFileException;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.SortedMap;
+import java.util.TreeMap;
+import java.util.stream.Stream;
+
+/**
+ * Reads {@code settings.json}, which says where a device's settings and its tag are.
+ *
+ * <pre>
+ * {"folder": "/etc/thermostat", "tagFile": "/etc/thermostat-tag", "keep": ["*.key"]}
+ * {"urls": {"main": "http://127.0.0.1/api/settings"}, "tagUrl": "http://127.0.0.1/api/info", "tagFields": ["model"]}
+ * </pre>
+ */
+public final class SettingsAdapterFactory {
+    /** Its name in the agent's data folder. */
+    static final String FILE = "settings.json";
+
+    private static final int MAX_BYTES = 1 << 16;
+    private static final int MOST_URLS = 8;
+    private static final List<String> OF_FOLDER = List.of("folder", "keep", "tag", "tagFile");
+    private static final List<String> OF_URLS =
+            List.of("urls", "verb", "headers", "keep", "tag", "tagFile", "tagUrl", "tagFields");
+
+    private SettingsAdapterFactory() {}
+
+    /** Finds a device's tag. */
+    interface Tag {
+        String get() throws IOException;
+    }
+
+    /** The adapter of a file. @throws IOException saying what is wrong with it */
+    static SettingsAdapter load(Path file) throws IOException {
+        try {
+            return parse(text(file));
+
+        } catch (NoSuchFileException e) {
+            // No example here: a node shows an agent's double quotes as single ones, which are no
+            // JSON.
+            throw new IOException(
+                    "There is no "
+                            + file
+                            + ". Write into it a JSON object with the keys folder (where the settings are)"
+                            + " and tag (what kind of device this is); docs/devices.md has examples",
+                    e);
+        } catch (FormatException e) {
+            // Its message would quote the file, which may hold a password.
+            throw new IOException(file + " is wrong: expected " + e.expected() + where(e), e);
+        }
+    }
+
+    private static String where(FormatException e) {
+        return e.text().matches("[A-Za-z.]{1,40}") ? " at " + e.text() : "";
+    }
+
+    private static String text(Path file) throws IOException {
+        try (InputStream in = Files.newInputStream(file)) {
+            return TextFiles.decode(in.readNBytes(MAX_BYTES));
+        }
+    }
+
+    /** The adapter of a text; touches nothing. @throws FormatException naming the key that is wrong */
+    public static SettingsAdapter parse(String text) {
+        JsonView config = Json.parse(text).view();
+        if (config.has("folder") == config.has("urls")) {
+            throw config.refuse("either 'folder' or 'urls'");
+        }
+        config.requireOnly(config.has("folder") ? OF_FOLDER : OF_URLS);
+        if (Stream.of("tag", "tagFile", "tagUrl").filter(config::has).count() != 1) {
+            throw config.refuse("one of 'tag', 'tagFile' and 'tagUrl'");
+        }
+        return config.has("folder") ? folder(config) : http(config);
+    }
+
+    private static SettingsAdapter folder(JsonView config) {
+        Path folder = path(config.get("folder"));
+        if (folder.getNameCount() < 2) {
+            throw config.get("folder")
+                    .refuse("a folder in another one, as /etc/app: it is replaced as a whole");
+        }
+        List<String> keep = new ArrayList<>(strings(config, "keep"));
+        Optional<Path> tag =
+                config.optional("tagFile")
+                        .map(SettingsAdapterFactory::path)
+                        .filter(f -> f.startsWith(folder));
+        if (tag.isPresent()) {
+            if (!folder.equals(tag.get().getParent())) {
+                throw config.get("tagFile").refuse("a file outside the folder, or at its top");
+            }
+            keep.add(String.valueOf(tag.get().getFileName()));
+        }
+        return new FolderSettingsAdapter(
+                folder,
+                keep.stream().map(name -> new TagRule(name, true, 0)).toList(),
+                tag(config));
+    }
+
+    private static SettingsAdapter http(JsonView config) {
+        SortedMap<String, URI> urls = new TreeMap<>();
+        config.get("urls").entries().forEach((name, url) -> urls.put(name, url(url)));
+        if (urls.isEmpty() || urls.size() > MOST_URLS) {
+            throw config.get("urls").refuse("1 to " + MOST_URLS + " names, each with its URL");
+        }
+        String verb = config.optional("verb").map(JsonView::string).orElse("PUT");
+        if (!List.of("PUT", "POST").contains(verb)) {
+            throw config.get("verb").refuse("PUT or POST");
+        }
+        Map<String, String> headers =
+                config.optional("headers").map(JsonView::strings).orElse(Map.of());
+        if (!headers.entrySet().stream()
+                .allMatch(h -> h.getKey().matches("[\\w-]+") && h.getValue().matches("[ -~]*"))) {
+            throw config.get("headers").refuse("names and values of HTTP headers");
+        }
+        HttpSettingsAdapter.Transport line = new HttpSettingsAdapter.Transport(verb, headers);
+        Tag tag =
+                config.has("tagUrl")
+                        ? HttpSettingsAdapter.tagAt(
+                                line, url(config.get("tagUrl")), strings(config, "tagFields"))
+                        : tag(config);
+        return new HttpSettingsAdapter(line, urls, strings(config, "keep"), tag);
+    }
+
+    private static Tag tag(JsonView config) {
+        if (config.has("tag")) {
+            String tag = TagRule.requireTag(config.string("tag"));
+            return () -> tag;
+        }
+        Path file = path(config.get("tagFile"));
+        return () -> {
+            // A tag is no secret, so no symlink must lead root to a file that is one.
+            try (InputStream in = Files.newInputStream(file, LinkOption.NOFOLLOW_LINKS)) {
+                return TextFiles.firstLine(in.readNBytes(1024)).strip();
+            }
+        };
+    }
+
+    private static List<String> strings(JsonView config, String key) {
+        return config.optional(key).stream()
+                .flatMap(list -> list.list().stream())
+                .map(JsonView::string)
+                .toList();
+    }
+
+    private static Path path(JsonView value) {
+        try {
+            Path path = Path.of(value.string());
+            if (path.isAbsolute()) {
+                return path.normalize();
+            }
+        } catch (InvalidPathException e) {
+            // Said below.
+        }
+        throw value.refuse("an absolute path");
+    }
+
+    private static URI url(JsonView value) {
+        try {
+            URI url = new URI(value.string());
+            if (String.valueOf(url.getScheme()).matches("https?")
+                    && url.getHost() != null
+                    && url.getUserInfo() == null) {
+                return url;
+            }
+        } catch (URISyntaxException e) {
+            // Said below.
+        }
+        throw value.refuse("a URL of http or https; a password belongs into 'headers'");
+    }
+}

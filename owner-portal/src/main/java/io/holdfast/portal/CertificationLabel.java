@@ -1,0 +1,89 @@
+package io.holdfast.portal;
+
+import io.holdfast.node.api.Moment;
+import io.holdfast.node.api.OwnerApi;
+import io.holdfast.node.api.Sizes;
+import io.holdfast.web.page.PageFormat;
+import java.time.Duration;
+import java.time.Instant;
+import java.util.function.Function;
+
+/** A system's certification, in words. Pure. */
+public record CertificationLabel(
+        OwnerApi.Owned system, Instant now, Function<Moment, String> date) {
+    /** Of its badge. */
+    public String tone() {
+        return switch (system.certification()) {
+            case CERTIFIED -> "good";
+            case NOT_CERTIFIED -> "bad";
+            case UNKNOWN -> "";
+        };
+    }
+
+    /** On its badge. */
+    public String word() {
+        if (system.certification() != OwnerApi.Certification.UNKNOWN) {
+            return system.certification().words();
+        }
+        return system.verdict() == null
+                ? "never certified"
+                : system.until() == null ? "unknown" : "certification ran out";
+    }
+
+    /** The answer to an auditor, in a sentence. */
+    public String title() {
+        OwnerApi.Verdict verdict = system.verdict();
+        if (verdict == null) {
+            return "Nobody has certified a restore of " + system.name();
+        }
+        if (verdict.flaw() != null) {
+            return "The last verdict on " + system.name() + " is void";
+        }
+        String tested =
+                verdict.by() + " tested it on " + date.apply(verdict.judgement().test().began());
+        return system.name()
+                + switch (system.certification()) {
+                    case CERTIFIED -> " is certified: " + tested;
+                    case NOT_CERTIFIED ->
+                            " is not certified: " + tested + ", and was not satisfied";
+                    case UNKNOWN -> " is certified no more: " + tested;
+                };
+    }
+
+    /** Days that have begun and are left of a good verdict. */
+    public long daysLeft() {
+        Moment until = system.until();
+        return until == null
+                ? 0
+                : Math.max(
+                        0,
+                        Math.ceilDiv(
+                                Duration.between(now, PageFormat.instant(until)).toSeconds(),
+                                86_400));
+    }
+
+    /** For how long the verdict counts. */
+    public String life() {
+        Moment until = system.until();
+        if (until == null) {
+            return "a good verdict counts for " + system.lifeDays() + " days";
+        }
+        return (daysLeft() > 0 ? "good until " : "ran out on ") + date.apply(until);
+    }
+
+    /** What a test has brought back, as in {@code 12 files, 1.9 TB in 14 min}. */
+    public static String amount(OwnerApi.RestoreTest test) {
+        return PageFormat.count(test.files(), "file")
+                + ", "
+                + Sizes.of(test.bytes())
+                + " in "
+                + PageFormat.span(Math.max(100, test.millis()) / 1e3);
+    }
+
+    /** What a verdict says. */
+    public static String said(OwnerApi.Verdict verdict) {
+        return verdict.flaw() != null
+                ? "void"
+                : verdict.judgement().satisfied() ? "satisfied" : "not satisfied";
+    }
+}

@@ -1,0 +1,109 @@
+package io.holdfast.portal;
+
+import io.holdfast.node.api.JobView;
+import io.holdfast.standard.Identifier;
+import io.holdfast.web.model.RestoreSelection;
+import java.util.List;
+import java.util.regex.Pattern;
+import java.util.stream.Stream;
+
+/**
+ * A job's failure, with advice for its owner. Pure.
+ *
+ * @param what as the cluster says it
+ * @param advice in plain words
+ */
+public record JobFailureHint(String what, String advice) {
+    /** Of one job. */
+    public static final int MOST = 20;
+
+    /** Letters of a message that decide its advice: an agent chooses how long it is. */
+    private static final int MOST_READ = 1000;
+
+    private record Rule(Pattern fits, String advice) {
+        Rule(String fits, String advice) {
+            this(Pattern.compile(fits, Pattern.CASE_INSENSITIVE), advice);
+        }
+    }
+
+    /** The first that fits counts. */
+    private static final List<Rule> RULES =
+            List.of(
+                    new Rule(
+                            "permission denied|may not be read",
+                            "Give the agent's user the right to it."),
+                    new Rule("no space left|quota exceeded", "Make room on that disk."),
+                    new Rule("folder for copies", "Ask the backup team to make it."),
+                    new Rule(
+                            "does not exist on this system|is not there|disk was mounted|disk not mounted",
+                            "Mount what should be there. If it has moved, or is gone on purpose, tell the backup team."),
+                    new Rule(
+                            "vanished|changed while",
+                            "It was in use. If that happens each time, ask the backup team for snapshots."),
+                    new Rule(
+                            "agent.{0,200}(not answer|not reach|unreachable|said nothing)",
+                            "Switch the system on, and see that its agent runs."),
+                    new Rule(
+                            "^the program|program (before|after)",
+                            "Look at the program that runs before or after this backup."));
+
+    private static final String OTHERWISE = "Tell the backup team; they see this job, too.";
+
+    /** Of its message, then of the lines of its log that are no mere news. */
+    public static List<JobFailureHint> of(JobView job) {
+        if (job.state() != JobView.State.FAILED
+                && job.state() != JobView.State.COMPLETE_WITH_WARNINGS) {
+            return List.of();
+        }
+        String root =
+                job.identifiers().stream()
+                        .findFirst()
+                        .map(pair ->
+                                Identifier.parse(
+                                                (job.kind().equals("backup")
+                                                                ? pair.input()
+                                                                : pair.output())
+                                                        .logical())
+                                        .location())
+                        .orElse("");
+        List<JobFailureHint> lines =
+                job.log().stream()
+                        .filter(line ->
+                                !line.level().equals("INFO")
+                                        && !line.message().equals(job.message()))
+                        .map(line ->
+                                of(
+                                        line.path().isEmpty()
+                                                ? ""
+                                                : place(root, line.path()) + ": ",
+                                        line.message()))
+                        .distinct()
+                        .limit(MOST)
+                        .toList();
+        // That there are warnings says nothing beside them.
+        Stream<JobFailureHint> whole =
+                Stream.of(job.message())
+                        .filter(message -> !message.isEmpty())
+                        .map(message -> of("", message))
+                        .filter(hint ->
+                                lines.isEmpty()
+                                        || job.state() == JobView.State.FAILED
+                                        || !hint.advice().equals(OTHERWISE));
+        return Stream.concat(whole, lines.stream()).distinct().limit(MOST).toList();
+    }
+
+    private static String place(String root, String path) {
+        return path.startsWith("/") ? path : RestoreSelection.join(root, path);
+    }
+
+    static JobFailureHint of(String place, String message) {
+        String start = message.substring(0, Math.min(message.length(), MOST_READ));
+        return new JobFailureHint(
+                place + message,
+                RULES.stream()
+                        .filter(rule -> rule.fits().matcher(start).find())
+                        .map(Rule::advice)
+                        .findFirst()
+                        .orElse(OTHERWISE));
+    }
+}

@@ -1,0 +1,135 @@
+package io.holdfast.portal;
+
+import io.holdfast.node.api.HistoryApi;
+import io.holdfast.node.api.HistoryView;
+import io.holdfast.node.api.JobSearchApi.Row;
+import io.holdfast.node.api.NodeApi;
+import io.holdfast.node.api.OwnerApi;
+import io.holdfast.web.model.DailyStatusChart;
+import io.holdfast.web.page.PageFormat;
+import java.util.Comparator;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.UUID;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
+
+/**
+ * The first page: one card for each system. Pure, once it is made.
+ *
+ * @param all who need somebody first, then by name
+ * @param jobs those that the shown cards name
+ * @param skip how many cards were on pages before
+ */
+public record MyDataPage(List<Card> all, Map<UUID, Row> jobs, int skip) {
+    /** Of one page. */
+    public static final int CARDS = 50;
+
+    /** One system. */
+    public record Card(OwnerApi.Owned system, HistoryView.Client history) {
+        /** Its days in words, without those on which nothing was due. */
+        public String days() {
+            String days = history.strip();
+            return days.matches("n*")
+                    ? ""
+                    : DailyStatusChart.label(days).replaceAll(", \\d+ none planned", "");
+        }
+
+        /** Whether it cannot be restored as it should be. */
+        public boolean isTroubled() {
+            return !system.retired() && (history.newest() == null || history.trouble() != null);
+        }
+    }
+
+    static MyDataPage ask(NodeApi api, int skip) {
+        Map<UUID, HistoryView.Client> histories =
+                api.history(new HistoryApi.Period(null, DailyStatusChart.DAYS)).clients().stream()
+                        .collect(Collectors.toMap(HistoryView.Client::id, c -> c));
+
+        List<Card> all =
+                api.systems().stream()
+                        .flatMap(system ->
+                                Stream.ofNullable(histories.get(system.id()))
+                                        .map(history -> new Card(system, history)))
+                        .sorted(Comparator.comparing(card -> !card.isTroubled()))
+                        .toList();
+        Map<UUID, Row> jobs = new HashMap<>();
+        for (Card card : new MyDataPage(all, Map.of(), skip).shown()) {
+            Stream.concat(
+                            card.system().running().stream(),
+                            Stream.ofNullable(card.system().troubled()))
+                    .forEach(id -> jobs.put(id, api.jobCourse(id).job()));
+        }
+        return new MyDataPage(all, jobs, skip);
+    }
+
+    /** The cards of this page. */
+    public List<Card> shown() {
+        return all.stream().skip(skip).limit(CARDS).toList();
+    }
+
+    /** The systems that wait for somebody to say whether they are theirs; as many as one answer takes. */
+    public List<OwnerApi.Owned> handedOver() {
+        return all.stream()
+                .map(Card::system)
+                .filter(system ->
+                        system.handover() != null && system.handover().declinedBy() == null)
+                .limit(OwnerApi.Acknowledgement.MOST)
+                .toList();
+    }
+
+    private List<Card> inUse() {
+        return all.stream().filter(card -> !card.system().retired()).toList();
+    }
+
+    /** The state in a sentence. */
+    public String title() {
+        long troubled = all.stream().filter(Card::isTroubled).count();
+        if (all.isEmpty()) {
+            return "No system is yours yet";
+        }
+        if (troubled > 0) {
+            return all.size() == 1
+                    ? all.getFirst().system().name() + " needs attention"
+                    : troubled
+                            + " of your "
+                            + all.size()
+                            + " systems "
+                            + (troubled == 1 ? "needs" : "need")
+                            + " attention";
+        }
+        if (inUse().isEmpty()) {
+            return "Your systems are backed up no more";
+        }
+        return inUse().stream()
+                        .allMatch(card ->
+                                card.history().atBoth() && card.history().silentSite() == null)
+                ? "Your data is protected"
+                : "Your data is backed up, not all of it at two sites";
+    }
+
+    /** What stands below it. */
+    public String lead() {
+        if (all.isEmpty()) {
+            return "The backup team says whose each system is. Tell them which are yours.";
+        }
+        long restorable = all.stream().filter(card -> card.history().newest() != null).count();
+        long open =
+                inUse().stream()
+                        .filter(card -> card.history().newest() != null)
+                        .filter(card ->
+                                card.system().certification() != OwnerApi.Certification.CERTIFIED)
+                        .count();
+        return restorable
+                + " of "
+                + PageFormat.count(all.size(), "system")
+                + " can be restored."
+                + (open == 0
+                        ? ""
+                        : " "
+                                + PageFormat.count(open)
+                                + (open == 1 ? " is" : " are")
+                                + " not certified yet.");
+    }
+}

@@ -1,0 +1,79 @@
+package io.holdfast.portal;
+
+import io.holdfast.web.page.AuthFilter;
+import io.holdfast.web.page.HttpsCertificate;
+import io.micronaut.context.annotation.Replaces;
+import io.micronaut.core.type.Argument;
+import io.micronaut.http.HttpRequest;
+import io.micronaut.http.HttpResponse;
+import io.micronaut.http.HttpStatus;
+import io.micronaut.http.annotation.ServerFilter;
+import io.micronaut.http.server.netty.ssl.CertificateProvidedSslBuilder;
+import io.micronaut.http.ssl.ServerSslConfiguration;
+import jakarta.inject.Singleton;
+import java.time.InstantSource;
+import java.util.Optional;
+
+/** The portal's authentication filter. */
+@ServerFilter(ServerFilter.MATCH_ALL_PATTERN)
+final class PortalAuthFilter extends AuthFilter<PortalRequest> {
+
+    /** Of a form with a page of long names of files. */
+    private static final int MOST_BYTES = 128 << 10;
+
+    private final NodeSelector cluster;
+    private final InstantSource clock;
+
+    PortalAuthFilter(NodeSelector cluster, InstantSource clock) {
+        super(PortalRequest.class);
+        this.cluster = cluster;
+        this.clock = clock;
+    }
+
+    @Override
+    protected PortalRequest begin(HttpRequest<?> request) {
+        return new PortalRequest(request, cluster, clock.instant());
+    }
+
+    @Override
+    protected Optional<HttpResponse<?>> admit(PortalRequest stay) {
+        HttpRequest<?> request = stay.request();
+        if (!request.getPath().startsWith("/assets/")) {
+            stay.identify();
+        }
+        if (!stay.isSignedIn()) {
+            return stay.stopStranger();
+        }
+        stay.welcome(stay.self().name());
+        return request.getContentLength() > MOST_BYTES
+                ? Optional.of(
+                        stay.problem(
+                                HttpStatus.REQUEST_ENTITY_TOO_LARGE,
+                                "Nothing was done",
+                                "This form is too large.",
+                                "Choose fewer things at once."))
+                : Optional.empty();
+    }
+
+    /** Gives a controller's method its {@link PortalRequest}. */
+    @Singleton
+    static final class Binder implements ExchangeBinder<PortalRequest> {
+        @Override
+        public Argument<PortalRequest> argumentType() {
+            return Argument.of(PortalRequest.class);
+        }
+    }
+
+    /** Bounds the connections, as at the console. */
+    @Singleton
+    static final class Bounds extends LimitsInstaller {}
+
+    /** Shows browsers the certificate, as at the console. */
+    @Singleton
+    @Replaces(CertificateProvidedSslBuilder.class)
+    static final class Tls extends HttpsCertificate.Shown {
+        Tls(ServerSslConfiguration configuration, HttpsCertificate certificate) {
+            super(configuration, certificate);
+        }
+    }
+}

@@ -1,0 +1,97 @@
+package io.holdfast.portal;
+
+import io.holdfast.common.BindAddress;
+import io.holdfast.common.config.PortalConfig;
+import io.holdfast.common.config.PortalRunner;
+import io.holdfast.node.api.Origin;
+import io.holdfast.node.api.PortalApi;
+import io.holdfast.node.client.RestClient;
+import io.holdfast.portal.ledger.JobFeedConsumer;
+import io.holdfast.portal.ledger.JobStatsStore;
+import io.holdfast.standard.Endpoint;
+import io.holdfast.transport.auth.TlsIdentity;
+import io.holdfast.transport.tls.PeerIdentity;
+import io.holdfast.transport.tls.TlsMaterial;
+import io.holdfast.web.page.HttpsCertificate;
+import io.holdfast.web.page.PageServer;
+import java.io.IOException;
+import java.net.http.HttpClient;
+import java.time.Duration;
+import java.time.Instant;
+import java.time.InstantSource;
+import java.util.concurrent.CountDownLatch;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/** Runs a portal in this process: what {@code holdfast portal} does. */
+public final class PortalServer implements PortalRunner {
+
+    private static final Logger LOG = LoggerFactory.getLogger(PortalServer.class);
+    private static final Duration WARNED = Duration.ofDays(30);
+
+    /** For the service loader. */
+    public PortalServer() {}
+
+    @Override
+    public void run(PortalConfig config) throws IOException, InterruptedException {
+        TlsMaterial tls = TlsMaterial.load(config.identity());
+        if (!tls.identity().role().equals(PeerIdentity.PORTAL)) {
+            throw new IOException(
+                    config.identity()
+                            + " has the keys of "
+                            + tls.identity().subject()
+                            + ". A portal must have none but its own");
+        }
+        Instant ends = tls.chain().getFirst().getNotAfter().toInstant();
+        (ends.isBefore(InstantSource.system().instant().plus(WARNED)) ? LOG.atWarn() : LOG.atInfo())
+                .log("The certificate of portal {} ends at {}", tls.identity().id(), ends);
+        HttpClient pool = TlsIdentity.pool(tls);
+        NodeSelector cluster =
+                NodeSelector.of(
+                        config.nodes(), node -> RestClient.of(pool, new TlsIdentity(tls), node));
+        JobStatsStore stats = JobStatsStore.open(config);
+        JobFeedConsumer follower =
+                new JobFeedConsumer(
+                        stats,
+                        cluster.as(PortalApi.class, "", Origin.NONE),
+                        InstantSource.system());
+        Thread.ofPlatform().name("feed").daemon().start(follower::run);
+        PageServer server =
+                start(
+                        config.listen(),
+                        cluster,
+                        stats,
+                        follower,
+                        HttpsCertificate.of(
+                                config.https(),
+                                tls,
+                                why ->
+                                        LOG.error(
+                                                "{}",
+                                                why.replace("console", "portal")
+                                                        .replace("node", "portal"))));
+        Runtime.getRuntime().addShutdownHook(Thread.ofPlatform().unstarted(server::close));
+        System.out.println(
+                "Portal " + tls.identity().id() + " listens on https://" + config.listen());
+        System.out.flush();
+        new CountDownLatch(1).await();
+    }
+
+    static PageServer start(
+            Endpoint at,
+            NodeSelector cluster,
+            JobStatsStore stats,
+            JobFeedConsumer follower,
+            HttpsCertificate certificate)
+            throws IOException {
+        return PageServer.serve(
+                PortalConfig.ENABLED,
+                "The portal cannot listen at " + at + "; see 'listen' in its portal.yml",
+                Endpoint.of(BindAddress.host(at.host()), at.requirePort()),
+                cluster,
+                stats,
+                follower,
+                certificate,
+                InstantSource.system());
+    }
+}

@@ -1,0 +1,41 @@
+package io.holdfast.portal;
+
+import io.holdfast.node.api.Moment;
+import io.holdfast.node.api.StandingView;
+import io.holdfast.web.model.SiteStatusSummary;
+import java.util.Optional;
+import java.util.function.Function;
+
+/**
+ * The amber bar, in an owner's words. Pure.
+ *
+ * @param lead its first words, in bold
+ */
+public record WarningBanner(String lead, String text) {
+    /** Empty on a usual day. */
+    static Optional<WarningBanner> of(SiteStatusSummary sites, Function<Moment, String> date) {
+        if (sites.phase() == SiteStatusSummary.Phase.MOVING) {
+            return Optional.of(
+                    new WarningBanner(
+                            "The backup system is moving to its other site.",
+                            "Backups and restores wait for a moment."));
+        }
+        if (!sites.hasLeader()) {
+            return Optional.of(
+                    new WarningBanner(
+                            "No backup or restore can start at the moment.",
+                            "These pages show what was known before."));
+        }
+        if (!sites.atDr()) {
+            return Optional.empty();
+        }
+        StandingView.Change change = sites.view().change();
+        return Optional.of(
+                new WarningBanner(
+                        "Your data is served from the DR site"
+                                + (change == null
+                                        ? "."
+                                        : " since " + date.apply(change.at()) + "."),
+                        "Systems that have a stand-in there are backed up and restored. The others wait for the main site."));
+    }
+}

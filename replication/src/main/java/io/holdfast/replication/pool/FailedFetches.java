@@ -1,0 +1,156 @@
+package io.holdfast.replication.pool;
+
+import io.holdfast.chunk.ChunkId;
+import io.holdfast.chunk.PieceHeader;
+import io.holdfast.standard.PoolResource;
+import java.time.Instant;
+import java.util.EnumMap;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+
+/**
+ * The pieces whose share a member failed to fetch in the last attempt, and what they block. None holds up deletion: the member does not
+ * say that it has its share, so everybody keeps all that they have of it. For one thread.
+ */
+final class FailedFetches {
+    private static final String KEPT =
+            ": the rest of its disk and index is kept for other clients. Make room";
+
+    private enum Kind {
+        LOST(
+                true,
+                "lacks chunks of %s, that neither the others nor the other site give. If they are lost for good, end such pieces: holdfast expire --help"),
+        NO_ROOM(
+                true,
+                "has no room for its share of %s"
+                        + KEPT
+                        + "; or revoke the client, and end such pieces: holdfast expire --help"),
+        NOBODYS(
+                false,
+                "lacks chunks of %s, which no catalog lists. Nothing waits for it. To end it: holdfast expire --client %s"),
+        ENDED(false, "has not all of its share of %s, which is about to end. Nothing waits for it"),
+        REVOKED(
+                false,
+                "has no room for its share of %s, who is revoked"
+                        + KEPT
+                        + ", or end such pieces: holdfast expire --help"),
+        UNENDABLE(
+                false,
+                "has no room for its share of %s, who is revoked; a lock or a hold keeps that"
+                        + KEPT
+                        + ". A member that is to leave waits for it; to go on without, stop who leaves: such pieces then need the other site");
+
+        /** Whether a backup that somebody counts on may not be whole. */
+        final boolean hurts;
+
+        final String sentence;
+
+        Kind(boolean hurts, String sentence) {
+            this.hurts = hurts;
+            this.sentence = sentence;
+        }
+    }
+
+    /**
+     * What came of a pass, for people; each sentence goes on from the member's name.
+     *
+     * @param damage of backups that may not be whole
+     * @param notes of pieces that nobody counts on
+     * @param barsChange whether a change of the pool must wait
+     */
+    record Summary(List<String> damage, List<String> notes, boolean barsChange) {
+        static final Summary NONE = new Summary(List.of(), List.of(), false);
+    }
+
+    private final String self;
+    private final PoolStateView record;
+    private final PoolResource pool;
+    private final Instant now;
+    private final Set<ChunkId> givenUp;
+    private final Set<ChunkId> noted = new HashSet<>();
+    private final Map<Kind, PieceHeader> first = new EnumMap<>(Kind.class);
+    private final Map<Kind, Integer> counts = new EnumMap<>(Kind.class);
+
+    FailedFetches(String self, PoolStateView record, PoolResource pool, Instant now) {
+        this.now = now;
+        this.self = self;
+        this.record = record;
+        this.pool = pool;
+        this.givenUp = record.givenUp().keySet();
+    }
+
+    /** Nobody has given some of its frames. */
+    void lacks(PieceHeader piece) {
+        note(piece, record.counts(piece) ? Kind.LOST : Kind.NOBODYS);
+    }
+
+    /** Its client has no room here. */
+    void putOff(PieceHeader piece) {
+        if (!record.isRevoked(piece)) {
+            note(piece, Kind.NO_ROOM);
+        } else if (!record.counts(piece)) {
+            note(piece, Kind.NOBODYS);
+        } else if (PoolStateView.Ended.isLocked(piece.record(), now) || record.isHeld(piece)) {
+            note(piece, Kind.UNENDABLE);
+        } else {
+            note(piece, Kind.REVOKED);
+        }
+    }
+
+    private void note(PieceHeader piece, Kind why) {
+        Kind kind = givenUp.contains(piece.id()) ? Kind.ENDED : why;
+        if (noted.add(piece.id())) {
+            first.putIfAbsent(kind, piece);
+            counts.merge(kind, 1, Integer::sum);
+        }
+    }
+
+    /** Whether a piece is one of them. */
+    boolean has(ChunkId piece) {
+        return noted.contains(piece);
+    }
+
+    /** Whether it is no news that this member has not got a piece. */
+    boolean explains(ChunkId piece) {
+        return noted.contains(piece) || givenUp.contains(piece);
+    }
+
+    /**
+     * Who leaves may have the only chunks of a piece: one that was put off, or that lacks some while a member is silent. And who
+     * joins without room for a client is too small for its next backup. Nobody can end a piece under a lock or a hold; so for a revoked client's, a
+     * member that is taken out while it is silent counts as lost.
+     *
+     * @param everybody whether all members have answered
+     * @param leaverAnswers whether one that is to go has
+     */
+    Summary told(boolean everybody, boolean leaverAnswers) {
+        boolean parting = !pool.goal().members().containsAll(pool.members());
+        boolean bars =
+                first.containsKey(Kind.LOST) && !everybody
+                        || first.containsKey(Kind.NO_ROOM) && (parting || pool.isJoining(self))
+                        || first.containsKey(Kind.REVOKED) && parting
+                        || first.containsKey(Kind.UNENDABLE) && parting && leaverAnswers;
+        return new Summary(
+                sentences(true), sentences(false), bars && !pool.state().equals("steady"));
+    }
+
+    private List<String> sentences(boolean hurting) {
+        return first.entrySet().stream()
+                .filter(one -> one.getKey().hurts == hurting)
+                .map(one -> sentence(one.getKey(), one.getValue()))
+                .toList();
+    }
+
+    private String sentence(Kind kind, PieceHeader piece) {
+        int count = counts.getOrDefault(kind, 1);
+        String client = piece.record().clientName();
+        String which =
+                (count > 1 ? count + " pieces, first of piece " : "piece ")
+                        + piece.record().piece()
+                        + " of client "
+                        + client;
+        return kind.sentence.formatted(which, client);
+    }
+}

@@ -1,0 +1,188 @@
+package io.holdfast.replication.pool;
+
+import io.grpc.Channel;
+import io.grpc.Context;
+import io.grpc.StatusRuntimeException;
+import io.holdfast.agent.proto.v1.CensusRequest;
+import io.holdfast.agent.proto.v1.ErrorDetail;
+import io.holdfast.agent.proto.v1.NodesReply;
+import io.holdfast.agent.proto.v1.NodesRequest;
+import io.holdfast.agent.proto.v1.PoolGrpc;
+import io.holdfast.agent.proto.v1.RequestContext;
+import io.holdfast.agent.proto.v1.StandingReply;
+import io.holdfast.agent.proto.v1.StandingRequest;
+import io.holdfast.chunk.ChunkId;
+import io.holdfast.chunk.LogPosition;
+import io.holdfast.chunk.PieceHeader;
+import io.holdfast.standard.FormatException;
+import io.holdfast.storage.client.PoolResponses;
+import io.holdfast.storage.client.StorageClient;
+import io.holdfast.storage.client.StoredPiece;
+import io.holdfast.transport.wire.RemoteException;
+import io.holdfast.transport.wire.RpcErrors;
+import io.holdfast.transport.wire.WireCodec;
+import java.io.IOException;
+import java.util.ArrayList;
+import java.util.BitSet;
+import java.util.Iterator;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.UUID;
+import java.util.concurrent.TimeUnit;
+import java.util.function.Supplier;
+import java.util.stream.Collectors;
+import org.jspecify.annotations.Nullable;
+
+/** The client with which the leader or another member calls a pool member. Calls block. Thread-safe. */
+public final class PoolMemberClient {
+    /** Pieces in one question or answer. */
+    static final int MAX_PIECES = 10_000;
+
+    /** Nodes in one answer. */
+    static final int MAX_NODES = 4096;
+
+    private final Channel channel;
+    private final Supplier<RequestContext> contexts;
+
+    /** Over a channel, which stays the caller's. */
+    public PoolMemberClient(Channel channel, Supplier<RequestContext> contexts) {
+        this.channel = channel;
+        this.contexts = contexts;
+    }
+
+    /**
+     * What a member says of itself.
+     *
+     * @param pieces some of its PIECE frames, in the order of its log
+     * @param whole those of them of which it has its share
+     * @param after where to go on
+     */
+    record Page(
+            UUID store,
+            PoolSyncStatus standing,
+            List<ChunkId> pieces,
+            BitSet whole,
+            LogPosition after) {}
+
+    /** Takes some ids. */
+    interface Ids {
+        void accept(List<ChunkId> ids) throws IOException;
+    }
+
+    StorageClient storage() {
+        return new StorageClient(channel, contexts, StorageClient.Options.DEFAULT);
+    }
+
+    /** A PIECE frame that it can read. Pins nothing: else what has expired would stay there for as long as anybody lacks it. */
+    public Optional<PieceHeader> piece(ChunkId id) throws RemoteException {
+        try {
+            return storage().piece(id).map(StoredPiece::header);
+        } catch (RemoteException.Refused e) {
+            if (e.code() != ErrorDetail.Code.CORRUPT) {
+                throw e;
+            }
+            return Optional.empty();
+        }
+    }
+
+    /** All its PIECE frames; any storage tells them. */
+    public List<ChunkId> pieces() throws IOException {
+        List<ChunkId> all = new ArrayList<>();
+        var _ = pages(null, page -> all.addAll(page.pieces()));
+        return all;
+    }
+
+    /** How far it is. */
+    public PoolSyncStatus standing() throws RemoteException {
+        return page(LogPosition.START, 0).standing();
+    }
+
+    /** How far all members are that it can ask, by node. */
+    public Map<String, PoolSyncStatus> census() throws RemoteException {
+        try {
+            return PoolGrpc.newBlockingStub(channel)
+                    .withDeadlineAfter(PoolResponses.PROMPT.toMillis(), TimeUnit.MILLISECONDS)
+                    .census(CensusRequest.newBuilder().setContext(contexts.get()).build())
+                    .getMembersMap()
+                    .entrySet()
+                    .stream()
+                    .collect(
+                            Collectors.toMap(
+                                    Map.Entry::getKey,
+                                    one -> PoolGridMembership.standing(one.getValue())));
+        } catch (StatusRuntimeException e) {
+            throw RpcErrors.of(e);
+        }
+    }
+
+    Page page(LogPosition from, int pieces) throws RemoteException {
+        try {
+            StandingReply reply =
+                    PoolGrpc.newBlockingStub(channel)
+                            .withDeadlineAfter(
+                                    PoolResponses.PROMPT.toMillis(), TimeUnit.MILLISECONDS)
+                            .standing(
+                                    StandingRequest.newBuilder()
+                                            .setContext(contexts.get())
+                                            .setPieces(pieces)
+                                            .setFromPack(from.pack())
+                                            .setFromOffset(from.offset())
+                                            .build());
+            return new Page(
+                    WireCodec.uuid(reply.getStoreIncarnation(), "store incarnation"),
+                    PoolGridMembership.standing(reply),
+                    WireCodec.chunkIds(reply.getPieces(), pieces),
+                    WireCodec.bits(reply.getWhole()),
+                    new LogPosition(reply.getAfterPack(), reply.getAfterOffset()));
+        } catch (StatusRuntimeException | FormatException e) {
+            throw RpcErrors.of(e);
+        }
+    }
+
+    /** How far a store's pieces were listed. */
+    record Cursor(UUID store, LogPosition after) {}
+
+    interface Pages {
+        void accept(Page page) throws IOException;
+    }
+
+    /** Lists its pieces, from the start where its store is another one than the cursor's. */
+    Cursor pages(@Nullable Cursor from, Pages each) throws IOException {
+        Cursor at = from;
+        while (true) {
+            Page page = page(at == null ? LogPosition.START : at.after(), MAX_PIECES);
+            if (at != null && !at.store().equals(page.store())) {
+                at = null;
+                continue;
+            }
+            each.accept(page);
+            at = new Cursor(page.store(), page.after());
+            if (page.pieces().size() < MAX_PIECES) {
+                return at;
+            }
+        }
+    }
+
+    /** Hands on the ids of the nodes that it has below some pieces. */
+    void nodes(List<ChunkId> pieces, Ids sink) throws IOException {
+        Context.CancellableContext call = Context.current().withCancellation();
+        Context before = call.attach();
+        try {
+            Iterator<NodesReply> replies =
+                    PoolGrpc.newBlockingStub(channel)
+                            .nodes(
+                                    NodesRequest.newBuilder()
+                                            .setContext(contexts.get())
+                                            .setPieces(WireCodec.bytes(pieces))
+                                            .build());
+            while (replies.hasNext()) {
+                sink.accept(WireCodec.chunkIds(replies.next().getIds(), MAX_NODES));
+            }
+        } catch (StatusRuntimeException | FormatException e) {
+            throw RpcErrors.of(e);
+        } finally {
+            call.detachAndCancel(before, null);
+        }
+    }
+}

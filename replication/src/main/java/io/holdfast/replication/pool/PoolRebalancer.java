@@ -1,0 +1,508 @@
+package io.holdfast.replication.pool;
+
+import io.holdfast.agent.piece.UploadRateLimiter;
+import io.holdfast.chunk.ChunkId;
+import io.holdfast.chunk.ChunkStore;
+import io.holdfast.chunk.EndedJobs;
+import io.holdfast.chunk.FrameRepairer;
+import io.holdfast.chunk.FrameSet;
+import io.holdfast.chunk.PieceHeader;
+import io.holdfast.chunk.PoolMembership;
+import io.holdfast.chunk.gc.CollectableStore;
+import io.holdfast.replication.ship.RemoteRepairSource;
+import io.holdfast.replication.ship.ShipOptions;
+import io.holdfast.standard.PoolMap;
+import io.holdfast.standard.PoolResource;
+import io.holdfast.storage.client.PoolResponses;
+import io.holdfast.transport.wire.RemoteException;
+import java.io.IOException;
+import java.io.InterruptedIOException;
+import java.time.Duration;
+import java.time.InstantSource;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.HashSet;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.function.Consumer;
+import java.util.function.Function;
+import java.util.function.IntSupplier;
+import java.util.function.LongSupplier;
+import java.util.function.Predicate;
+import java.util.function.Supplier;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Keeps one pool member in sync: it gets every piece of the others, with all nodes, and the chunks that the newest map assigns to it. It
+ * fetches what it lacks, from the others or else from the other site, at a bounded rate. That is all there is to joining, to taking over
+ * from one who leaves or is lost, and to coming back.
+ *
+ * <p>It never gives anything away. What is no longer its own goes with the garbage, once the owners have it ({@link
+ * #beforeMark}). After a start, and with each new map, it looks at everything.
+ *
+ * <p>Thread-safe. No thread runs before {@link #follow} has seen a pool.
+ */
+public final class PoolRebalancer implements PoolMembership, AutoCloseable {
+    private static final Logger LOG = LoggerFactory.getLogger(PoolRebalancer.class);
+
+    /** After a pass that must be repeated, it rests {@link RebalancePasses#RESTS} times as long as that took, but no longer than this. */
+    private static final Duration MOST_REST = Duration.ofMinutes(1);
+
+    /** So many questions in a row a member has not answered before people are told. */
+    private static final int SILENT_AFTER = 2;
+
+    private final String self;
+    private final CollectableStore store;
+    private final PoolStateView record;
+    private final Function<PoolMap.Member, PoolMemberClient> dial;
+    private final FrameRepairer.RemoteStore far;
+    private final FallbackStores near;
+    private final IntSupplier writers;
+    private final InstantSource clock;
+    private final RebalancePasses passes;
+    private final RebalanceThreads rounds = new RebalanceThreads(MOST_REST);
+
+    private final Map<String, Integer> silences = new ConcurrentHashMap<>();
+    private volatile Map<String, PoolSyncStatus> heard = Map.of();
+    private volatile RebalanceResult result = RebalanceResult.NONE;
+    private volatile boolean healing;
+
+    /** Set by a mark that has brought nodes: chunks may have been hidden below them. */
+    private volatile boolean lookAgain;
+
+    /** How far it is, and of which of its pieces it has its share. */
+    record Progress(PoolSyncStatus standing, Predicate<ChunkStore.TailEntry> whole) {}
+
+    /**
+     * Not running.
+     *
+     * @param self the id in this storage's certificate
+     * @param far the other site's store or pool
+     * @param writers how many sessions may commit here
+     */
+    public PoolRebalancer(
+            String self,
+            CollectableStore store,
+            PoolStateView record,
+            Function<PoolMap.Member, PoolMemberClient> dial,
+            FrameRepairer.RemoteStore far,
+            IntSupplier writers,
+            InstantSource clock) {
+        this(self, store, record, dial, far, writers, clock, System::nanoTime);
+    }
+
+    PoolRebalancer(
+            String self,
+            CollectableStore store,
+            PoolStateView record,
+            Function<PoolMap.Member, PoolMemberClient> dial,
+            FrameRepairer.RemoteStore far,
+            IntSupplier writers,
+            InstantSource clock,
+            LongSupplier nanos) {
+        this.near = new FallbackStores(this::others, nanos);
+        this.passes =
+                new RebalancePasses(self, store, record, dial, this::listen, this::isSilent, nanos);
+        this.self = self;
+        this.store = store;
+        this.record = record;
+        this.dial = dial;
+        this.far = far;
+        this.writers = writers;
+        this.clock = clock;
+    }
+
+    /** The pool, unless this storage is all of it, or no member. */
+    private Optional<PoolResource> pool() {
+        return record.pool()
+                .filter(pool ->
+                        pool.member(self).isPresent()
+                                && (pool.members().size() > 1 || pool.next().isPresent()));
+    }
+
+    private List<PoolMap.Member> others(PoolResource pool) {
+        return pool.members().stream().filter(member -> !member.node().equals(self)).toList();
+    }
+
+    private Map<String, FrameRepairer.RemoteStore> others() {
+        Map<String, FrameRepairer.RemoteStore> stores = new LinkedHashMap<>();
+        for (PoolMap.Member member : pool().map(this::others).orElse(List.of())) {
+            stores.put(
+                    "storage " + member.node(),
+                    new RemoteRepairSource(dial.apply(member).storage(), ShipOptions.DEFAULT));
+        }
+        return stores;
+    }
+
+    /** Where a mender finds frames: at the other members, then at the other site. */
+    public FrameRepairer.RemoteStore sources() {
+        return FallbackStores.forMending(this::others, far, this::isPooled);
+    }
+
+    @Override
+    public boolean isPooled() {
+        return pool().isPresent();
+    }
+
+    @Override
+    public Optional<byte[]> fromOthers(ChunkId id) throws IOException {
+        List<byte[]> found = new ArrayList<>();
+        near.read(List.of(id), found::add);
+        return found.stream().findFirst();
+    }
+
+    // ---------------------------------------------------------------- what it says
+
+    /** How far it is. */
+    public PoolSyncStatus standing() {
+        return now().standing();
+    }
+
+    Progress now() {
+        String mark = record.pool().map(PoolSyncStatus::mark).orElse("");
+        RebalanceResult last = result;
+        boolean looked = last.pool().equals(mark) && !mark.isEmpty();
+        boolean stuck =
+                healing
+                        || looked && !last.problem().isEmpty()
+                        || hasNewDamage(last)
+                        || store.failure().isPresent();
+        boolean level = looked && !stuck && !last.arrears().barsChange();
+        boolean hurt = stuck || looked && !last.hurts().isEmpty();
+        return new Progress(
+                // The writers last: one that comes later finds the same pool, or a newer one.
+                new PoolSyncStatus(mark, level, level && last.drained(), hurt, writers.getAsInt()),
+                piece ->
+                        level
+                                && piece.after().compareTo(last.through()) <= 0
+                                && piece.damage().isEmpty()
+                                && !last.skipped().contains(piece.id()));
+    }
+
+    /** Only a look at all pieces tells whether one of them needs a damaged frame. */
+    private boolean hasNewDamage(RebalanceResult since) {
+        return store.damagedFrames() > 0 && store.damageFound() != since.damage();
+    }
+
+    /** What is wrong with the pool's backups as this member sees it, a sentence each. Of a silent one, only the first other one tells. */
+    public List<String> sentences() {
+        Optional<PoolResource> pool = pool();
+        if (pool.isEmpty()) {
+            return List.of();
+        }
+        List<String> sentences = new ArrayList<>();
+        for (String node : PoolSyncStatus.toldBy(self, pool.get(), this::isSilent)) {
+            sentences.add(
+                    "storage "
+                            + node
+                            + " of its pool does not answer. The others take new backups; its chunks are read from the other site. Start it, or take it out of the device's storages");
+        }
+        List<String> hurts = result.hurts();
+        if (!hurts.isEmpty()) {
+            sentences.addAll(ofSelf(hurts));
+        } else if (healing) {
+            sentences.add(
+                    "storage "
+                            + self
+                            + " of its pool lacks chunks; they are put back from the other site");
+        }
+        return sentences;
+    }
+
+    /** What it has not got of pieces that nobody counts on, a sentence each. */
+    public List<String> notes() {
+        return isPooled() ? ofSelf(result.arrears().notes()) : List.of();
+    }
+
+    private List<String> ofSelf(List<String> said) {
+        return said.stream().map(one -> "storage " + self + " of its pool " + one).toList();
+    }
+
+    private boolean isSilent(String node) {
+        return silences.getOrDefault(node, 0) >= SILENT_AFTER;
+    }
+
+    /** Why nothing may be swept, as far as was heard last. */
+    public List<String> pins() {
+        return pool().map(pool -> PoolSyncStatus.unsettled(pool, withOwn(heard))).orElse(List.of());
+    }
+
+    private Map<String, PoolSyncStatus> withOwn(Map<String, PoolSyncStatus> others) {
+        Map<String, PoolSyncStatus> all = new HashMap<>(others);
+        all.put(self, standing());
+        return all;
+    }
+
+    @Override
+    public boolean isSound() {
+        return pool().map(pool -> PoolSyncStatus.doubts(pool, withOwn(heard)).isEmpty())
+                .orElse(true);
+    }
+
+    @Override
+    public boolean lacksShareOf(ChunkId piece) {
+        return result.skipped().contains(piece);
+    }
+
+    @Override
+    public boolean isElsewhere(ChunkId id) {
+        return pool().filter(pool -> !pool.map().isOwner(self, id.prefix())).isPresent();
+    }
+
+    /**
+     * Not on a piece that has expired, or that nobody vouches for: the session would pin it here, while the others sweep their shares.
+     * Whether this member has its share of a piece is proved when the backup names it.
+     */
+    @Override
+    public boolean mayBuildOn(PieceHeader piece) {
+        return record.pool().isEmpty()
+                || piece.part()
+                || record.ended().wants(piece, clock.instant())
+                        && record.wordOn(piece) == PoolStateView.PieceStatus.VOUCHED;
+    }
+
+    /** The PIECE frames of which it should have a share by now: those that the record names, and older ones that it has. */
+    public Set<ChunkId> expected() {
+        if (pool().filter(pool -> pool.map().nodes().contains(self)).isEmpty()) {
+            return Set.of();
+        }
+        Set<ChunkId> pieces = record.ended().wantedIn(store, clock.instant());
+        pieces.addAll(record.stored());
+        return pieces;
+    }
+
+    // ---------------------------------------------------------------- marks
+
+    /** Asks all members anew, and takes from them the roots and nodes that this store lacks. */
+    @Override
+    public Marking beforeMark(Set<ChunkId> expired, EndedJobs ended) throws IOException {
+        if (!record.isRead()) {
+            return new Later(List.of("its node, which has not read the record yet"));
+        }
+        PoolStateView.Ended over = new PoolStateView.Ended(expired, ended);
+        Optional<PoolResource> known = pool();
+        if (known.isEmpty()) {
+            return record.pool().filter(pool -> pool.member(self).isEmpty()).isPresent()
+                    ? new Later(List.of("this storage has left its pool"))
+                    : new Alone(piece -> record.pool().isPresent() && mayLack(piece, over));
+        }
+        PoolResource pool = known.get();
+        List<String> reasons = PoolSyncStatus.unsettled(pool, withOwn(listen(pool)));
+        if (!reasons.isEmpty()) {
+            return new Later(reasons);
+        }
+        Map<ChunkId, Integer> confirmed = new HashMap<>();
+        FrameSet kept = new FrameSet();
+        String mark = PoolSyncStatus.mark(pool);
+        FailedFetches failed = new FailedFetches(self, record, pool, clock.instant());
+        try (RebalanceFetcher fetcher =
+                fetching(
+                        pool,
+                        piece -> over.wants(piece, clock.instant()),
+                        new FrameSet(),
+                        failed)) {
+            for (PoolMap.Member member : others(pool)) {
+                PoolMemberClient client = dial.apply(member);
+                Set<ChunkId> whole = new HashSet<>();
+                var _ =
+                        client.pages(
+                                null,
+                                page -> {
+                                    fetcher.keep(
+                                            client,
+                                            fetcher.pull(client, page.pieces(), true),
+                                            kept);
+                                    if (page.standing().pool().equals(mark)) {
+                                        page.whole().get(0, page.pieces().size()).stream()
+                                                .forEach(i -> whole.add(page.pieces().get(i)));
+                                    }
+                                });
+                whole.forEach(piece -> confirmed.merge(piece, 1, Integer::sum));
+            }
+            if (fetcher.fetched > 0 || fetcher.lackingNodes > 0) {
+                lookAgain = true;
+            }
+            if (fetcher.lackingNodes > 0) {
+                return new Later(List.of("nodes of the pool that no member gives"));
+            }
+        } catch (RemoteException e) {
+            return new Later(
+                    List.of(
+                            "a member of the pool, which has stopped answering: "
+                                    + e.getMessage()));
+        }
+        confirmed.values().removeIf(count -> count < others(pool).size());
+        return new Shared(share(pool), confirmed.keySet(), kept);
+    }
+
+    /** The pieces for which a member may have left without handing over its share. */
+    private boolean mayLack(PieceHeader piece, PoolStateView.Ended over) {
+        return !over.wants(piece, clock.instant())
+                || record.isRevoked(piece)
+                || !record.counts(piece);
+    }
+
+    /** From the others, or else from the other site. That it lacks chunks of a piece in arrears is no news. */
+    private RebalanceFetcher fetching(
+            PoolResource pool, Predicate<PieceHeader> wanted, FrameSet seen, FailedFetches failed) {
+        Consumer<PieceHeader> onLack =
+                piece -> {
+                    if (!healing
+                            && !result.skipped().contains(piece.id())
+                            && record.counts(piece)) {
+                        healing = true;
+                    }
+                };
+        return new RebalanceFetcher(
+                store, supply(pool, far, onLack), wanted, share(pool), seen, failed);
+    }
+
+    private ThrottledFrameSource supply(
+            PoolResource pool, FrameRepairer.RemoteStore beyond, Consumer<PieceHeader> onLack) {
+        return new ThrottledFrameSource(
+                record,
+                pool,
+                near,
+                beyond,
+                onLack,
+                rounds::rest,
+                new UploadRateLimiter(System::nanoTime));
+    }
+
+    private Predicate<ChunkId> share(PoolResource pool) {
+        return id -> pool.goal().isOwner(self, id.prefix());
+    }
+
+    // ---------------------------------------------------------------- rounds
+
+    /** Starts its threads, once this storage has company.
+     *
+     * @param pause between two rounds, at any time
+     */
+    public synchronized void follow(Supplier<Duration> pause) {
+        if (rounds.isEmpty() && rounds.isOpen() && isPooled()) {
+            rounds.repeat(
+                    "pool-listener",
+                    () -> {
+                        pool().ifPresent(this::listen);
+                        return pause.get();
+                    });
+            rounds.repeat(
+                    "pool-leveller",
+                    () -> {
+                        long began = System.nanoTime();
+                        return pass()
+                                        || !result.isToRepeat()
+                                                && pool().filter(RebalancePasses::isSteady)
+                                                        .isPresent()
+                                ? pause.get()
+                                : pause.get()
+                                        .plusNanos(
+                                                Math.min(
+                                                        MOST_REST.toNanos(),
+                                                        RebalancePasses.RESTS
+                                                                * (System.nanoTime() - began)));
+                    });
+        }
+    }
+
+    /** Asks the other members how far they are. */
+    Map<String, PoolSyncStatus> listen(PoolResource pool) {
+        List<String> nodes = others(pool).stream().map(PoolMap.Member::node).toList();
+        Map<String, PoolSyncStatus> answers;
+        try {
+            answers =
+                    PoolResponses.of(
+                                    nodes,
+                                    PoolResponses.PROMPT,
+                                    node -> dial.apply(pool.member(node).orElseThrow()).standing())
+                            .given();
+        } catch (RemoteException e) {
+            answers = Map.of();
+        }
+        for (String node : nodes) {
+            silences.put(
+                    node,
+                    answers.containsKey(node)
+                            ? 0
+                            : Math.min(SILENT_AFTER, silences.getOrDefault(node, 0) + 1));
+        }
+        heard = answers;
+        return answers;
+    }
+
+    /** Fetches all that this member lacks. From one thread at a time. @return whether it has it now */
+    boolean pass() {
+        Optional<PoolResource> known = pool().filter(pool -> pool.goal().nodes().contains(self));
+        if (known.isEmpty()) {
+            result = RebalanceResult.NONE;
+            healing = false;
+            return true;
+        }
+        PoolResource pool = known.get();
+        String mark = PoolSyncStatus.mark(pool);
+        RebalanceResult before = result;
+        if (!before.pool().equals(mark)
+                || before.isToRepeat()
+                || lookAgain
+                || hasNewDamage(before)) {
+            lookAgain = false;
+            before = RebalanceResult.NONE;
+            passes.forget();
+        }
+
+        RebalanceResult now;
+        FailedFetches failed = passes.begin(pool, clock.instant());
+        try (RebalanceFetcher fetcher =
+                fetching(
+                        pool,
+                        piece -> record.ended().wants(piece, clock.instant()),
+                        passes.seen,
+                        failed)) {
+            now =
+                    passes.make(
+                            pool,
+                            before,
+                            fetcher,
+                            failed,
+                            spare ->
+                                    new RebalanceFetcher(
+                                            store,
+                                            supply(pool, (_, _) -> {}, _ -> {}),
+                                            spare,
+                                            share(pool),
+                                            new FrameSet(),
+                                            failed));
+            if (fetcher.fetched > 0) {
+                LOG.info(
+                        "Storage {} has fetched {} frames of its share of {}",
+                        self,
+                        fetcher.fetched,
+                        pool.goal());
+            }
+        } catch (InterruptedIOException e) {
+            result = RebalanceResult.NONE;
+            return true;
+        } catch (IOException | RuntimeException e) {
+            now = RebalanceResult.failed(mark, "cannot fetch its share: " + e.getMessage());
+        }
+        if (!now.trouble().isEmpty()
+                && !now.trouble().equals(result.trouble())
+                && rounds.isOpen()) {
+            now.trouble().forEach(one -> LOG.warn("Storage {} {}", self, one));
+        }
+        result = now;
+        healing = false;
+        return now.trouble().isEmpty();
+    }
+
+    @Override
+    public void close() {
+        rounds.close();
+    }
+}

@@ -1,0 +1,100 @@
+package io.holdfast.replication.pool;
+
+import io.holdfast.chunk.Frame;
+import io.holdfast.standard.PoolMap;
+import io.holdfast.standard.PoolResource;
+import java.nio.charset.StandardCharsets;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.function.Predicate;
+
+/**
+ * The sync progress of a pool member, and what follows from that of all members. Pure.
+ *
+ * @param pool the {@link #mark} of the pool as it obeys it; all else is said of that
+ * @param level it has its share of all pieces that it knew of when it looked last, but for {@link FailedFetches} that hold up nothing
+ * @param drained and it looked after those who leave had stopped taking frames
+ * @param hurt it knows of a backup's frame that it should have, and has not got
+ * @param writers sessions that may commit
+ */
+public record PoolSyncStatus(
+        String pool, boolean level, boolean drained, boolean hurt, int writers) {
+    /** Equal for members that agree on a pool. */
+    public static String mark(PoolResource pool) {
+        return Frame.id(pool.print().getBytes(StandardCharsets.UTF_8)).toString();
+    }
+
+    /**
+     * The pool's next step; the same pool while it has to wait.
+     *
+     * @param heard of the members that answer, by node
+     */
+    public static PoolResource next(PoolResource pool, Map<String, PoolSyncStatus> heard) {
+        String mark = mark(pool);
+        List<PoolSyncStatus> level =
+                heard.entrySet().stream()
+                        .filter(one -> pool.goal().nodes().contains(one.getKey()))
+                        .map(Map.Entry::getValue)
+                        .filter(one -> one.pool.equals(mark) && one.level)
+                        .toList();
+        if (level.size() < pool.goal().members().size()) {
+            return pool;
+        }
+        if (pool.next().isPresent()) {
+            return pool.switched();
+        }
+        return level.stream().allMatch(PoolSyncStatus::drained) ? pool.drained() : pool;
+    }
+
+    /** Whether no member that leaves can take part in a commit any more, as far as it answers. */
+    public static boolean areLeaversQuiet(PoolResource pool, Map<String, PoolSyncStatus> heard) {
+        String mark = mark(pool);
+        return pool.leaving().stream()
+                .map(PoolMap.Member::node)
+                .filter(heard::containsKey)
+                .map(heard::get)
+                .allMatch(one -> one.pool.equals(mark) && one.writers == 0);
+    }
+
+    /** The silent members of which one tells people: none, unless it is the first that answers. */
+    static List<String> toldBy(String node, PoolResource pool, Predicate<String> isSilent) {
+        boolean first =
+                pool.members().stream()
+                        .map(PoolMap.Member::node)
+                        .filter(isSilent.negate())
+                        .limit(1)
+                        .anyMatch(node::equals);
+        return first ? pool.map().nodes().stream().filter(isSilent).toList() : List.of();
+    }
+
+    /** Why no member may mark or sweep now; empty when all may. */
+    public static List<String> unsettled(PoolResource pool, Map<String, PoolSyncStatus> heard) {
+        if (!pool.state().equals("steady")) {
+            return List.of("the pool, which is " + pool.state());
+        }
+        String mark = mark(pool);
+        List<String> reasons = new ArrayList<>();
+        for (String node : pool.map().nodes()) {
+            PoolSyncStatus one = heard.get(node);
+            if (one == null) {
+                reasons.add("storage " + node + " of the pool, which does not answer");
+            } else if (!one.pool.equals(mark) || !one.level) {
+                reasons.add(
+                        "storage " + node + " of the pool, which does not have all of its share");
+            }
+        }
+        return reasons;
+    }
+
+    /** Why the pool is not known to have all its backups whole; empty when it is. */
+    public static List<String> doubts(PoolResource pool, Map<String, PoolSyncStatus> heard) {
+        List<String> reasons = unsettled(pool, heard);
+        return !reasons.isEmpty()
+                ? reasons
+                : pool.map().nodes().stream()
+                        .filter(node -> heard.containsKey(node) && heard.get(node).hurt)
+                        .map(node -> "storage " + node + " of the pool, which lacks chunks")
+                        .toList();
+    }
+}

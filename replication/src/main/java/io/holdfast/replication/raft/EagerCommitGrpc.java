@@ -1,0 +1,230 @@
+package io.holdfast.replication.raft;
+
+import io.holdfast.transport.tls.TlsMaterial;
+import java.lang.reflect.Method;
+import java.time.Duration;
+import java.time.Instant;
+import java.util.List;
+import java.util.Optional;
+import org.apache.ratis.conf.Parameters;
+import org.apache.ratis.conf.RaftProperties;
+import org.apache.ratis.grpc.GrpcConfigKeys;
+import org.apache.ratis.grpc.GrpcFactory;
+import org.apache.ratis.grpc.GrpcTlsConfig;
+import org.apache.ratis.grpc.GrpcUtil;
+import org.apache.ratis.grpc.client.GrpcClientRpc;
+import org.apache.ratis.grpc.server.GrpcLogAppender;
+import org.apache.ratis.grpc.server.GrpcServices;
+import org.apache.ratis.grpc.server.GrpcServicesImpl;
+import org.apache.ratis.proto.RaftProtos.AppendEntriesRequestProto;
+import org.apache.ratis.proto.RaftProtos.RaftPeerRole;
+import org.apache.ratis.protocol.ClientId;
+import org.apache.ratis.rpc.RpcFactory;
+import org.apache.ratis.rpc.RpcType;
+import org.apache.ratis.server.RaftServer;
+import org.apache.ratis.server.leader.FollowerInfo;
+import org.apache.ratis.server.leader.LeaderState;
+import org.apache.ratis.server.leader.LogAppender;
+import org.apache.ratis.server.protocol.TermIndex;
+import org.apache.ratis.server.raftlog.RaftLogIOException;
+import org.apache.ratis.thirdparty.io.netty.handler.ssl.SslContext;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * gRPC as Ratis has it, with a leader that tells each follower of a commit at once.
+ *
+ * <p>A follower applies an entry, and can acknowledge it to the other site, when it hears that it is
+ * committed. Ratis (3.3.0) tells that with the next entry or heartbeat; the entry may be one that it logs
+ * after each commit for nothing else ({@code log-metadata}), which every member has to flush before it
+ * hears. That entry is switched off ({@link RaftHost}). Its appenders wake when something was committed,
+ * find nothing to append, and send nothing: here they send an empty request, once for each commit.
+ *
+ * <p>It names the entry before it, like every request with entries does, also while others are under way:
+ * a stream keeps their order, so the follower has that entry by then. It may not have flushed it, and then
+ * passes the news over: it is told once more when it has answered that it has. Ratis makes this by its
+ * class name.
+ */
+public final class EagerCommitGrpc implements RpcType {
+    /** The parameter with this member's own {@link TlsMaterial}. */
+    static final String IDENTITY = "holdfast.identity";
+
+    private static final Duration STILL = Duration.ofSeconds(30);
+    private static final long LISTENER_MILLIS = 4_000;
+
+    @Override
+    public String name() {
+        return EagerCommitGrpc.class.getName();
+    }
+
+    @Override
+    public RpcFactory newFactory(Parameters parameters) {
+        TlsMaterial tls = parameters.getNonNull(IDENTITY, TlsMaterial.class);
+        GrpcTlsConfig config = GrpcConfigKeys.TLS.conf(parameters);
+        return new GrpcFactory(parameters) {
+            @Override
+            public GrpcServices newRaftServerRpc(RaftServer server) {
+                SslContext serving = GrpcUtil.buildSslContextForServer(config);
+                return GrpcServicesImpl.newBuilder()
+                        .setServer(server)
+                        .setCustomizer(GrpcConfigKeys.Server.servicesCustomizer(parameters))
+                        .setAdminSslContext(serving)
+                        .setClientSslContext(serving)
+                        .setServerSslContextForServer(serving)
+                        .setServerSslContextForClient(RaftConnectionLimits.dialling(config))
+                        .build();
+            }
+
+            @Override
+            public GrpcClientRpc newRaftClientRpc(ClientId id, RaftProperties properties) {
+                SslContext dialling = RaftConnectionLimits.dialling(config);
+                return GrpcClientRpc.create(id, properties, dialling, dialling);
+            }
+
+            @Override
+            public LogAppender newLogAppender(
+                    RaftServer.Division server, LeaderState state, FollowerInfo follower) {
+                return new Appender(server, state, follower, tls);
+            }
+        };
+    }
+
+    /** How far the leader has committed, and the follower flushed. */
+    private record Progress(long committed, long flushed) {
+        static final Progress NONE = new Progress(-1, -1);
+
+        /** What the follower can commit. */
+        long both() {
+            return Math.min(committed, flushed);
+        }
+    }
+
+    /** All but its construction and {@link #triggerHeartbeat} runs on the thread of this appender. */
+    private static final class Appender extends GrpcLogAppender {
+        /** The newest commit that was told; one that gets lost is told again by the next heartbeat. */
+        private long told = -1;
+
+        /** The same, told when the follower had flushed it. */
+        private long heard = -1;
+
+        /** When a request was made last, or there was nothing to request. */
+        private Progress seen = Progress.NONE;
+
+        /** Where the log ended when it grew last; and when that was, or a heartbeat was asked for. */
+        private long logEnd = -1;
+
+        private volatile long stirredNanos = System.nanoTime();
+
+        private final TlsMaterial tls;
+        private final String subject;
+        private Optional<Instant> revoked;
+        private boolean admitted;
+
+        Appender(
+                RaftServer.Division server,
+                LeaderState state,
+                FollowerInfo follower,
+                TlsMaterial tls) {
+            super(server, state, follower);
+            this.tls = tls;
+            this.subject = tls.identity().role() + "/" + RatisNode.nodeOf(follower.getId());
+            this.revoked = tls.revocations().until(subject);
+        }
+
+        /** Connects anew when the follower was revoked: the handshake refuses its old certificate. */
+        private void leaveRevoked() {
+            Optional<Instant> now = tls.revocations().until(subject);
+            if (!now.equals(revoked)) {
+                revoked = now;
+                getServerRpc().getProxies().resetProxy(getFollowerId());
+            }
+        }
+
+        /**
+         * Ratis (3.3.0) takes a listener that this leader has added for one that is still being added, for ever. When a later
+         * change of the members fails, it stops sending to all of those; and one that is silent lets every change fail. It has no
+         * public way to be told otherwise.
+         */
+        private void admitListener() {
+            if (admitted
+                    || getServer().getRaftConf().getPeer(getFollowerId(), RaftPeerRole.LISTENER)
+                            == null) {
+                return;
+            }
+            admitted = true;
+            try {
+                Method catchUp = getFollower().getClass().getDeclaredMethod("catchUp");
+                catchUp.setAccessible(true);
+                catchUp.invoke(getFollower());
+            } catch (ReflectiveOperationException e) {
+                throw new LinkageError("This release of Ratis is not known here", e);
+            }
+        }
+
+        private Progress progress() {
+            return new Progress(
+                    getRaftLog().getLastCommittedIndex(), getFollower().getMatchIndex());
+        }
+
+        private boolean isNews(Progress now) {
+            return now.committed() > told
+                    || now.both() > Math.max(heard, getFollower().getCommitIndex());
+        }
+
+        @Override
+        public @Nullable AppendEntriesRequestProto newAppendEntriesRequest(
+                long callId, boolean heartbeat) throws RaftLogIOException {
+            leaveRevoked();
+            admitListener();
+            Progress now = progress();
+            seen = now;
+            AppendEntriesRequestProto request = super.newAppendEntriesRequest(callId, heartbeat);
+            if (request == null && isNews(now)) {
+                TermIndex previous = getPrevious(getFollower().getNextIndex());
+                if (previous != null) {
+                    request =
+                            getLeaderState()
+                                    .newAppendEntriesRequestProto(
+                                            getFollower(), List.of(), previous, callId);
+                }
+            }
+            if (request != null) {
+                told = Math.max(told, request.getLeaderCommit());
+                heard = Math.max(heard, Math.min(request.getLeaderCommit(), now.flushed()));
+            }
+            return request;
+        }
+
+        @Override
+        public void triggerHeartbeat() {
+            stirredNanos = System.nanoTime();
+            super.triggerHeartbeat();
+        }
+
+        /** A listener elects nobody: while the log stands still and it answers, it needs few heartbeats. */
+        @Override
+        public long getHeartbeatWaitTimeMs() {
+            long usual = super.getHeartbeatWaitTimeMs();
+            long end = getRaftLog().getNextIndex();
+            if (end != logEnd) {
+                logEnd = end;
+                stirredNanos = System.nanoTime();
+            }
+            boolean rests =
+                    System.nanoTime() - stirredNanos > STILL.toNanos()
+                            && getFollower().getCommitIndex() == end - 1
+                            && getServer()
+                                            .getRaftConf()
+                                            .getPeer(getFollowerId(), RaftPeerRole.LISTENER)
+                                    != null;
+            long answered = getFollower().getLastRpcResponseTime().elapsedTimeMs();
+            return rests ? Math.max(usual, LISTENER_MILLIS - answered) : usual;
+        }
+
+        /** Nobody wakes it for what happened while it was awake, so it looks before it sleeps. */
+        @Override
+        public long getWaitTimeMs() {
+            Progress now = progress();
+            return isNews(now) && !now.equals(seen) ? 0 : super.getWaitTimeMs();
+        }
+    }
+}

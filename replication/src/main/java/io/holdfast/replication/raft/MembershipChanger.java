@@ -1,0 +1,181 @@
+package io.holdfast.replication.raft;
+
+import java.io.IOException;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.Comparator;
+import java.util.List;
+import java.util.Optional;
+import java.util.UUID;
+import java.util.function.UnaryOperator;
+import java.util.stream.Collectors;
+import org.apache.ratis.proto.RaftProtos;
+import org.apache.ratis.protocol.RaftPeer;
+import org.apache.ratis.protocol.RaftPeerId;
+import org.apache.ratis.protocol.SetConfigurationRequest;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Changes who belongs to a lineage and who leads it. Thread-safe; every call blocks. {@link RaftHost} says
+ * what callers may expect.
+ */
+final class MembershipChanger {
+    private static final Logger LOG = LoggerFactory.getLogger(RaftHost.class);
+
+    private final RatisNode ratis;
+    private final RaftSettings settings;
+
+    MembershipChanger(RatisNode ratis, RaftSettings settings) {
+        this.ratis = ratis;
+        this.settings = settings;
+    }
+
+    void addMember(UUID lineage, RaftMember member) throws IOException {
+        reconfigure(
+                lineage,
+                now -> {
+                    List<RaftMember> next = without(now, member.nodeId());
+                    next.add(member);
+                    return next;
+                });
+    }
+
+    void addMembers(UUID lineage, List<RaftMember> added) throws IOException {
+        reconfigure(
+                lineage,
+                now -> {
+                    List<RaftMember> next = new ArrayList<>(now);
+                    added.forEach(a -> next.removeIf(m -> m.nodeId().equals(a.nodeId())));
+                    next.addAll(added);
+                    return next;
+                });
+    }
+
+    private static List<RaftMember> without(List<RaftMember> members, String node) {
+        return members.stream()
+                .filter(m -> !m.nodeId().equals(node))
+                .collect(Collectors.toCollection(ArrayList::new));
+    }
+
+    /** Repeats when the members have changed under it, or when the leader has. */
+    void reconfigure(UUID lineage, UnaryOperator<List<RaftMember>> change) throws IOException {
+        for (int attempt = 1; ; attempt++) {
+            List<RaftMember> now = ratis.members(lineage);
+            List<RaftMember> next = change.apply(now);
+            if (now.equals(
+                    next.stream().sorted(Comparator.comparing(RaftMember::nodeId)).toList())) {
+                return;
+            }
+            try {
+                RatisNode.requireSuccess(
+                        ratis.client(lineage)
+                                .admin()
+                                .setConfiguration(
+                                        SetConfigurationRequest.Arguments.newBuilder()
+                                                .setServersInCurrentConf(peers(now, true))
+                                                .setListenersInCurrentConf(peers(now, false))
+                                                .setServersInNewConf(peers(next, true))
+                                                .setListenersInNewConf(peers(next, false))
+                                                .setMode(
+                                                        SetConfigurationRequest.Mode
+                                                                .COMPARE_AND_SET)
+                                                .build()));
+            } catch (IOException e) {
+                LOG.debug("{}: members of {} not changed to {}", ratis.self(), lineage, next, e);
+                if (!ratis.isOpen(lineage) || attempt >= ratis.attempts()) {
+                    throw new IOException(
+                            "The members of lineage "
+                                    + lineage
+                                    + " could not be changed from "
+                                    + now
+                                    + " to "
+                                    + next
+                                    + ": "
+                                    + e.getMessage(),
+                            e);
+                }
+            }
+            RatisNode.pause();
+        }
+    }
+
+    private List<RaftPeer> peers(List<RaftMember> members, boolean voters) {
+        return members.stream().filter(m -> m.voter() == voters).map(ratis::remembered).toList();
+    }
+
+    void transferLeadership(UUID lineage, String node, Duration timeout) throws IOException {
+        RaftMember target =
+                ratis.members(lineage).stream()
+                        .filter(m -> m.nodeId().equals(node) && m.voter())
+                        .findFirst()
+                        .orElseThrow(() ->
+                                new IOException(
+                                        "Node "
+                                                + node
+                                                + " is no voter of lineage "
+                                                + lineage
+                                                + ": "
+                                                + ratis.members(lineage)));
+        requireAnswer(lineage, target);
+        // Ratis refuses a transfer unless the target has the highest priority; once it has, the
+        // leader hands over by itself as soon as the target has caught up.
+        reconfigure(lineage, now -> preferring(now, node));
+        if (!ratis.leader(lineage).equals(Optional.of(node))) {
+            RatisNode.requireSuccess(
+                    ratis.client(lineage)
+                            .admin()
+                            .transferLeadership(
+                                    RaftPeerId.valueOf(target.memberId()), timeout.toMillis()));
+        }
+    }
+
+    /** When this node leads: a member must have answered it within an election timeout. */
+    private void requireAnswer(UUID lineage, RaftMember member) throws IOException {
+        Optional<RaftProtos.RoleInfoProto> leading =
+                ratis.division(lineage)
+                        .map(d -> d.getInfo().getRoleInfoProto())
+                        .filter(RaftProtos.RoleInfoProto::hasLeaderInfo);
+        if (leading.isEmpty() || member.memberId().equals(ratis.self().toString())) {
+            return;
+        }
+        Optional<Long> silentMillis =
+                leading.get().getLeaderInfo().getFollowerInfoList().stream()
+                        .filter(f -> f.getId().getId().toStringUtf8().equals(member.memberId()))
+                        .map(RaftProtos.ServerRpcProto::getLastRpcElapsedTimeMs)
+                        .findFirst();
+        // To one that has no appender at this moment Ratis would wait for ever.
+        if (silentMillis.isEmpty() || silentMillis.get() > settings.electionMin().toMillis()) {
+            throw new IOException(
+                    "Node "
+                            + member.nodeId()
+                            + " has not answered"
+                            + silentMillis.map(ms -> " for " + ms + " ms").orElse(" yet")
+                            + "; it is not given the lead of lineage "
+                            + lineage);
+        }
+    }
+
+    private static List<RaftMember> preferring(List<RaftMember> members, String node) {
+        int top = members.stream().mapToInt(RaftMember::priority).max().orElse(0);
+        boolean alone =
+                members.stream()
+                        .filter(m -> m.voter() && m.priority() == top)
+                        .allMatch(m -> m.nodeId().equals(node));
+        if (alone) {
+            return members;
+        }
+        int preferred = Math.max(top, 1);
+        return members.stream()
+                .map(m -> {
+                    if (!m.voter()) {
+                        return m;
+                    }
+                    if (m.nodeId().equals(node)) {
+                        return m.asVoter(preferred);
+                    }
+                    return m.asVoter(Math.min(m.priority(), preferred - 1));
+                })
+                .collect(Collectors.toCollection(ArrayList::new));
+    }
+}

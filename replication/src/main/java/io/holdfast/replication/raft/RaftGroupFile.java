@@ -1,0 +1,30 @@
+package io.holdfast.replication.raft;
+
+import io.holdfast.common.DurableFile;
+import io.holdfast.replication.proto.site.v1.LineageSpec;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+
+/** The file that says with which members a lineage was opened: message LineageSpec of site.proto. */
+final class RaftGroupFile {
+    private RaftGroupFile() {}
+
+    static void write(Path file, RaftGroupSpec spec) throws IOException {
+        DurableFile.write(file, LineageProtoCodec.toProto(spec).toByteArray());
+    }
+
+    static RaftGroupSpec read(Path file) throws IOException {
+        try {
+            return LineageProtoCodec.of(LineageSpec.parseFrom(Files.readAllBytes(file)));
+        } catch (IOException | IllegalArgumentException e) {
+            throw new IOException(
+                    "The file "
+                            + file
+                            + " is damaged: "
+                            + e.getMessage()
+                            + ". Start this node with an empty Raft folder, as a new member.",
+                    e);
+        }
+    }
+}

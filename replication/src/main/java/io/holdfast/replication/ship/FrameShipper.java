@@ -1,0 +1,670 @@
+package io.holdfast.replication.ship;
+
+import io.grpc.Context;
+import io.holdfast.chunk.ChunkId;
+import io.holdfast.chunk.ChunkStore;
+import io.holdfast.chunk.FrameKind;
+import io.holdfast.chunk.LogPosition;
+import io.holdfast.chunk.PieceHeader;
+import io.holdfast.standard.Epoch;
+import io.holdfast.storage.client.PoolClient;
+import io.holdfast.storage.client.StorageClient;
+import io.holdfast.storage.client.StorageSession;
+import io.holdfast.storage.client.StorageTarget;
+import io.holdfast.storage.client.StoreStatus;
+import io.holdfast.transport.wire.RemoteException;
+import java.io.IOException;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.time.Instant;
+import java.time.InstantSource;
+import java.util.List;
+import java.util.Optional;
+import java.util.UUID;
+import java.util.concurrent.locks.Condition;
+import java.util.concurrent.locks.ReentrantLock;
+import java.util.function.BooleanSupplier;
+import java.util.function.Function;
+import java.util.function.LongSupplier;
+import java.util.function.Predicate;
+import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Replicates the frames of a local store to a peer's storage, in log order, while jobs still run.
+ *
+ * <p>A thread of its own follows the durable end of the local log. It offers ids in batches, sends
+ * what the peer lacks, and at each PIECE frame waits until all before it is durable there and commits
+ * the piece: the peer proves the manifest itself, and is given what it then names as lacking. What
+ * the peer says it lacks is the truth; the cursor only spares offers. A peer store of another
+ * incarnation is begun from the start. Whoever has stolen the peer's certificate can say for a while, in its place, that
+ * nothing is missing, or that a higher epoch is obeyed: so pieces that are {@linkplain #expect expected} there are asked for
+ * again, and so is the epoch.
+ *
+ * <p>Every frame is verified when it is read. A damaged one is named in {@link #status}, does not hold
+ * up others, and keeps the pieces that need it unshipped; both are tried again later, because a store
+ * may be healed. After a failure the shipper reconnects, with bounded pauses; a higher epoch at the
+ * peer stops it until {@code epoch} has reached that.
+ *
+ * <p>All methods are thread-safe.
+ */
+public final class FrameShipper implements AutoCloseable {
+    private static final Logger log = LoggerFactory.getLogger(FrameShipper.class);
+    private static final Duration CALM = Duration.ofSeconds(30);
+    private static final Duration SAVE_EVERY = Duration.ofSeconds(1);
+    private static final int RETRY_GROWTH = 60;
+
+    /** How long a growing log is let grow before its end is offered, unless it has grown by so many bytes. */
+    private static final Duration GATHER = Duration.ofMillis(20);
+
+    private static final long GATHER_BYTES = 2 << 20;
+
+    /** A backlog is long from so many times what may be in flight: a gigabyte. */
+    private static final int LONG_BACKLOG = 32;
+
+    /** Which pieces get the peer's room where it does not take all. */
+    public enum Claim {
+        FIRST,
+
+        /** When none of the first can be sent. */
+        LAST,
+
+        /** Left to the log's order. */
+        NONE
+    }
+
+    private final ChunkStore local;
+    private final String peerName;
+    private final Supplier<Epoch> epoch;
+    private final Path cursorFolder;
+    private final ShipOptions options;
+    private final InstantSource clock;
+    private final StorageTarget client;
+    private final ShipProgressTracker book = new ShipProgressTracker();
+    private final CatchUpMeter meter = new CatchUpMeter();
+    private volatile Supplier<List<ChunkId>> expected = List::of;
+    private volatile Supplier<Function<PieceHeader, Claim>> claims = () -> _ -> Claim.NONE;
+    private volatile Predicate<ChunkId> skipped = _ -> false;
+    private volatile BooleanSupplier revokedLately = () -> false;
+
+    private final PriorityShipper priority;
+    private final PeerSpaceBudgets room;
+    private final BackgroundCommits slow;
+    private final Context.CancellableContext calls = Context.ROOT.withCancellation();
+    private final Thread thread;
+
+    private final ReentrantLock lock = new ReentrantLock();
+    private final Condition wake = lock.newCondition();
+    private boolean closed;
+    private boolean paused;
+    private volatile boolean calm;
+    private long signals;
+    private boolean connected;
+    private String lastError = "";
+    private @Nullable Epoch staleBelow;
+    private long staleSince;
+    private @Nullable UUID peerIncarnation;
+    private @Nullable Instant lastContact;
+
+    // Of the shipping thread alone.
+    private @Nullable ShipCursor cursor;
+    private LogPosition saved = LogPosition.START;
+    private long savedAt = System.nanoTime();
+    private long backoffMillis;
+    private long retryMillis;
+    private long retryAt;
+    private int problemsBefore;
+
+    /**
+     * A shipper, not started.
+     *
+     * @param local the store to follow
+     * @param peerName the peer's address, for people
+     * @param peer a storage or a pool; its channels stay the caller's
+     * @param epoch this site's epoch, asked for every call
+     * @param cursorFolder where the cursor is kept
+     * @param clock for the time of the last contact
+     * @param nanoClock divides the time between the log and other work
+     */
+    public FrameShipper(
+            ChunkStore local,
+            String peerName,
+            StorageTarget peer,
+            Supplier<Epoch> epoch,
+            Path cursorFolder,
+            ShipOptions options,
+            InstantSource clock,
+            LongSupplier nanoClock) {
+        this.local = local;
+        this.peerName = peerName;
+        this.epoch = epoch;
+        this.cursorFolder = cursorFolder;
+        this.options = options;
+        this.clock = clock;
+        this.priority =
+                new PriorityShipper(
+                        local,
+                        () -> expected.get(),
+                        () -> claims.get(),
+                        options.retryDamage(),
+                        nanoClock);
+        this.room = new PeerSpaceBudgets(options.retryDamage(), System::nanoTime);
+
+        this.slow =
+                peer instanceof PoolClient
+                        ? BackgroundCommits.atPool(options.retryDamage(), System::nanoTime)
+                        : BackgroundCommits.atOneStore();
+        this.client = peer;
+        this.thread =
+                Thread.ofPlatform()
+                        .daemon()
+                        .name("ship-to-" + peerName)
+                        .unstarted(() -> calls.run(this::run));
+    }
+
+    /** Starts; returns this. */
+    public FrameShipper start() {
+        thread.start();
+        return this;
+    }
+
+    /** Stops sending after the frames under way. */
+    public void pause() {
+        change(() -> paused = true);
+    }
+
+    /** Says whether nothing new is expected: then the log is looked at, and the peer asked, seldom. Wakes the shipper. */
+    public void calm(boolean isCalm) {
+        change(() -> calm = isCalm);
+    }
+
+    /** Goes on after {@link #pause}. */
+    public void resume() {
+        change(() -> paused = false);
+    }
+
+    /**
+     * Says which pieces the peer should have by now and is not known to have. Of these, it is given what it lacks, also
+     * where the cursor says that it has everything; and they overtake a long backlog ({@link PriorityShipper}). Asked for in the
+     * shipper's thread, oldest first.
+     */
+    public void expect(Supplier<List<ChunkId>> pieces) {
+        expected = pieces;
+    }
+
+    /** Says which of all pieces go ahead of a log that does not fit at the peer. Asked anew at each look, in the shipper's thread. */
+    public void owes(Supplier<Function<PieceHeader, Claim>> pieces) {
+        claims = pieces;
+    }
+
+    /** Says when a client was revoked lately: then pieces go ahead of any long backlog. */
+    public void afterRevocation(BooleanSupplier oneWasRevoked) {
+        revokedLately = oneWasRevoked;
+    }
+
+    /** Says which PIECE frames are not offered: the other members of a pool would not send their parts of them. */
+    public void skip(Predicate<ChunkId> pieces) {
+        skipped = pieces;
+    }
+
+    /** How far the peer is. */
+    public ShipStatus status() {
+        LogPosition position = book.position();
+        LogPosition end = local.durableEnd();
+        ChunkStore.LogRange lag = lag(position, end);
+        lock.lock();
+        try {
+            return new ShipStatus(
+                    state(lag.frames()),
+                    peerName,
+                    local.incarnation(),
+                    Optional.ofNullable(peerIncarnation),
+                    position,
+                    end,
+                    lag.frames(),
+                    lag.bytes(),
+                    book.framesMoved(),
+                    book.bytesMoved(),
+                    book.piecesCommitted(),
+                    meter.now(),
+                    Optional.ofNullable(lastContact),
+                    lastError.isEmpty() ? room.complaint() : lastError,
+                    book.damageList(),
+                    book.unshippedList());
+        } finally {
+            lock.unlock();
+        }
+    }
+
+    /** What other nodes are told. Costs the same however much is not yet shipped. */
+    public ShipReport report() {
+        return ShipReport.of(meter.now(), book.damageList());
+    }
+
+    private ChunkStore.LogRange lag(LogPosition from, LogPosition end) {
+        try {
+            return local.stretch(from, end);
+        } catch (IOException e) {
+            log.warn("The lag to {} is not known: {}", peerName, e.getMessage());
+            return new ChunkStore.LogRange(0, 0);
+        }
+    }
+
+    private ShipStatus.State state(long lagFrames) {
+        if (closed) {
+            return ShipStatus.State.CLOSED;
+        }
+        if (paused) {
+            return ShipStatus.State.PAUSED;
+        }
+        if (staleBelow != null) {
+            return ShipStatus.State.STALE_EPOCH;
+        }
+        if (!connected) {
+            return ShipStatus.State.CONNECTING;
+        }
+        return lagFrames == 0 ? ShipStatus.State.CAUGHT_UP : ShipStatus.State.SHIPPING;
+    }
+
+    /** Stops; calls under way are cut. The local store and the channel stay the caller's. */
+    @Override
+    public void close() {
+        change(() -> closed = true);
+        calls.cancel(null);
+        if (thread.isAlive() && !thread.equals(Thread.currentThread())) {
+            try {
+                thread.join(Duration.ofSeconds(10));
+            } catch (InterruptedException e) {
+                Thread.currentThread().interrupt();
+            }
+        }
+    }
+
+    private void change(Runnable what) {
+        lock.lock();
+        try {
+            what.run();
+            signals++;
+            wake.signalAll();
+        } finally {
+            lock.unlock();
+        }
+    }
+
+    // ------------------------------------------------------------ the thread
+
+    private void run() {
+        while (!isClosed()) {
+            try {
+                if (mayShip()) {
+                    ship();
+                }
+            } catch (RemoteException.Refused e) {
+                failed(e);
+                if (e.stale()) {
+                    Epoch own = epoch.get();
+                    // One that cannot be is not waited for.
+                    Epoch max = e.maxEpoch().filter(m -> m.mayFollow(own)).orElse(own);
+                    change(() -> {
+                        staleBelow = max;
+                        staleSince = System.nanoTime();
+                    });
+                }
+            } catch (IOException | RuntimeException | OutOfMemoryError e) {
+                // Memory beside the heap may be full for a moment, and that does not end the
+                // process.
+                failed(e);
+            }
+        }
+        saveCursor(true);
+    }
+
+    private boolean isClosed() {
+        lock.lock();
+        try {
+            return closed;
+        } finally {
+            lock.unlock();
+        }
+    }
+
+    /** Waits a moment, and says no, when shipping is paused or this site's epoch is stale. */
+    private boolean mayShip() {
+        Epoch now = epoch.get();
+        lock.lock();
+        try {
+            if (closed || paused) {
+                rest(options.poll());
+                return false;
+            }
+            if (staleBelow != null) {
+                if (now.compareTo(staleBelow) < 0
+                        && System.nanoTime() - staleSince < options.retryDamage().toNanos()) {
+                    rest(options.poll());
+                    return false;
+                }
+                staleBelow = null;
+            }
+            return true;
+        } finally {
+            lock.unlock();
+        }
+    }
+
+    private void failed(Throwable e) {
+        if (isClosed()) {
+            return;
+        }
+        String message = e.getMessage() == null ? e.toString() : e.getMessage();
+        lock.lock();
+        try {
+            connected = false;
+            boolean news = !message.equals(lastError);
+            lastError = message;
+            if (news) {
+                log.warn("Shipping to {} failed, it will go on: {}", peerName, message);
+            }
+            backoffMillis =
+                    Math.min(
+                            Math.max(options.backoffFirst().toMillis(), backoffMillis * 2),
+                            options.backoffMost().toMillis());
+            long until = System.nanoTime() + Duration.ofMillis(backoffMillis).toNanos();
+            for (long left = until - System.nanoTime();
+                    left > 0 && !closed;
+                    left = until - System.nanoTime()) {
+                rest(Duration.ofNanos(left));
+            }
+        } finally {
+            lock.unlock();
+        }
+    }
+
+    /** Waits for a signal; holds the lock. The thread is never interrupted: files would close. */
+    private void rest(Duration atMost) {
+        try {
+            long seen = signals;
+            for (long nanos = atMost.toNanos(); signals == seen && nanos > 0; ) {
+                nanos = wake.awaitNanos(nanos);
+            }
+        } catch (InterruptedException e) {
+            closed = true;
+            Thread.currentThread().interrupt();
+        }
+    }
+
+    /** One connection: until it fails, or the shipper is paused or closed. */
+    private void ship() throws IOException {
+        StorageSession session = client.replicate(UUID.randomUUID());
+        contacted(session.storeIncarnation());
+        book.reconnect();
+        LogPosition end = local.durableEnd();
+        ChunkStore.LogRange lag = lag(book.resume(), end);
+        meter.begin(book.resume(), end, lag.frames(), lag.bytes());
+        try (StorageClient.PutStream put = client.put(session)) {
+            Run run = new Run(session, put);
+            run.loop();
+            put.finish();
+            book.durable(put.durableSequence());
+        } finally {
+            saveCursor(true);
+            slow.after(session, () -> Thread.startVirtualThread(() -> release(session)));
+        }
+    }
+
+    /**
+     * A peer bounds its sessions, and a pool lets no member go that has one. In a thread of its own, which {@link #close}
+     * neither cuts nor waits for: the peer may be lost.
+     */
+    private void release(StorageSession session) {
+        try {
+            client.closeSession(session);
+        } catch (IOException e) {
+            log.debug("Session {} stays open at {}: {}", session, peerName, e.getMessage());
+        }
+    }
+
+    /** Notes an answer of the peer; another incarnation is begun from its own cursor. */
+    private void contacted(UUID incarnation) {
+        boolean other;
+        lock.lock();
+        try {
+            other = !incarnation.equals(peerIncarnation);
+            peerIncarnation = incarnation;
+            lastContact = clock.instant();
+            connected = true;
+        } finally {
+            lock.unlock();
+        }
+        if (other) {
+            cursor = ShipCursor.of(cursorFolder, local.incarnation(), incarnation);
+            LogPosition from = cursor.load();
+            if (from.compareTo(local.durableEnd()) > 0) {
+                log.warn(
+                        "The cursor to {} is at {}, behind the end {} of the local log; beginning"
+                                + " from the start",
+                        peerName,
+                        from,
+                        local.durableEnd());
+                from = LogPosition.START;
+            }
+            saved = from;
+            book.begin(from);
+            meter.forget();
+            priority.forget();
+            problemsBefore = 0;
+            log.info("Shipping to {}, store {}, from {}", peerName, incarnation, from);
+        }
+    }
+
+    /** Something has become durable there, or nothing is left: only now an error is over. */
+    private void advanced() {
+        lock.lock();
+        try {
+            lastError = "";
+            backoffMillis = 0;
+        } finally {
+            lock.unlock();
+        }
+    }
+
+    private void saveCursor(boolean now) {
+        ShipCursor to = cursor;
+        LogPosition floor = book.floor();
+        if (to == null
+                || floor.equals(saved)
+                || !now && System.nanoTime() - savedAt < SAVE_EVERY.toNanos()) {
+            return;
+        }
+        try {
+            to.save(floor);
+            saved = floor;
+        } catch (IOException e) {
+            log.warn("The cursor to {} could not be saved: {}", peerName, e.getMessage());
+        }
+        savedAt = System.nanoTime();
+    }
+
+    /** One connection: decides when its {@link FrameSender} sends, rests and tries again. */
+    private final class Run implements FrameSender.Connection {
+        private final StorageSession session;
+        private final StorageClient.PutStream put;
+        private final FrameSender sender;
+        private long heardAt = System.nanoTime();
+        private final long openedAt = heardAt;
+        private long expectedAt = heardAt;
+
+        Run(StorageSession session, StorageClient.PutStream put) {
+            this.session = session;
+            this.put = put;
+            this.sender =
+                    new FrameSender(local, peerName, client, book, meter, priority, room, this);
+        }
+
+        @Override
+        public StorageSession session() {
+            return session;
+        }
+
+        @Override
+        public Optional<List<ChunkId>> commit(byte[] frame) throws IOException {
+            return slow.commit(
+                    PieceHeader.parse(frame),
+                    session,
+                    () ->
+                            (client instanceof PoolClient pool
+                                            ? pool.commitBeside(session, frame)
+                                            : client.commitPiece(session, frame))
+                                    .missing());
+        }
+
+        @Override
+        public boolean skips(ChunkId piece) {
+            return skipped.test(piece);
+        }
+
+        @Override
+        public boolean mayBeAFlood(long bytes) {
+            return bytes > LONG_BACKLOG * options.inFlightBytes() && revokedLately.getAsBoolean();
+        }
+
+        @Override
+        public StorageClient.PutStream put() {
+            return put;
+        }
+
+        void loop() throws IOException {
+            long before = 0;
+            boolean waited = false;
+            sender.retry();
+            while (goOn() && System.nanoTime() - openedAt < options.sessionAge().toNanos()) {
+                List<ChunkStore.TailEntry> batch = local.tail(sender.next(), options.batchFrames());
+                if (batch.isEmpty()) {
+                    idle();
+                } else if (waited || isWorthACall(batch)) {
+                    waited = false;
+                    if (!sender.ship(batch)) {
+                        overtakeOnly();
+                    }
+                } else {
+                    waited = true;
+                    restUnlessStopped(GATHER);
+                }
+                long durable = put.durableSequence();
+                if (durable > before) {
+                    advanced();
+                    before = durable;
+                }
+                book.durable(durable);
+                meter.reached(book.position());
+                saveCursor(false);
+            }
+        }
+
+        /** A batch costs both sites a call: a full one, and the last frames of a job, are worth it at once. */
+        private boolean isWorthACall(List<ChunkStore.TailEntry> batch) {
+            return batch.size() == options.batchFrames()
+                    || batch.getLast().kind() == FrameKind.PIECE
+                    || batch.stream().mapToLong(ChunkStore.TailEntry::frameBytes).sum()
+                            >= GATHER_BYTES;
+        }
+
+        /** The log waits for room, until it is time to ask the peer again. */
+        private void overtakeOnly() throws IOException {
+            long began = System.nanoTime();
+            while (goOn() && System.nanoTime() - began < options.retryDamage().toNanos()) {
+                if (!priority.takeTurn(sender)) {
+                    restUnlessStopped(options.poll());
+                }
+            }
+        }
+
+        private void restUnlessStopped(Duration atMost) {
+            lock.lock();
+            try {
+                if (!closed && !paused) {
+                    rest(atMost);
+                }
+            } finally {
+                lock.unlock();
+            }
+        }
+
+        @Override
+        public boolean goOn() {
+            lock.lock();
+            try {
+                return !closed && !paused;
+            } finally {
+                lock.unlock();
+            }
+        }
+
+        private void keepInTouch() throws IOException {
+            long now = System.nanoTime();
+            if (now - heardAt >= (calm ? CALM : options.heartbeat()).toNanos()) {
+                StoreStatus peer = client.status();
+                room.heard(peer);
+                UUID incarnation = peer.incarnation();
+                heardAt = now;
+                if (!incarnation.equals(session.storeIncarnation())) {
+                    throw new RemoteException.Unavailable(
+                            "The peer's store is another one now, " + incarnation, null);
+                }
+                contacted(incarnation);
+            }
+        }
+
+        /** All has been sent: wait for acknowledgements, growth, or the time to look after things. */
+        private void idle() throws IOException {
+            put.awaitDurable(sender.sent());
+            book.durable(sender.sent());
+            priority.forget();
+            room.caughtUp();
+            advanced();
+            meter.reached(book.position());
+            keepInTouch();
+            long now = System.nanoTime();
+            if (now - expectedAt >= options.retryDamage().toNanos()) {
+                expectedAt = now;
+                sender.giveExpected(expected.get(), options.batchFrames());
+            }
+            int problems = book.problems();
+            if (problems == 0) {
+                retryMillis = 0;
+            } else if (problems != problemsBefore || retryMillis == 0) {
+                retryMillis = options.retryDamage().toMillis();
+                retryAt = now + Duration.ofMillis(retryMillis).toNanos();
+            } else if (now - retryAt >= 0) {
+                retryMillis =
+                        Math.min(retryMillis * 2, options.retryDamage().toMillis() * RETRY_GROWTH);
+                retryAt = now + Duration.ofMillis(retryMillis).toNanos();
+                sender.retry();
+                return;
+            }
+            problemsBefore = problems;
+            saveCursor(true);
+            lock.lock();
+            try {
+                if (local.durableEnd().compareTo(sender.next()) <= 0) {
+                    restUnlessStopped(calm ? options.heartbeat() : options.poll());
+                }
+            } finally {
+                lock.unlock();
+            }
+        }
+
+        @Override
+        public void heard() {
+            heardAt = System.nanoTime();
+            contacted(session.storeIncarnation());
+        }
+    }
+
+    /** For people. */
+    @Override
+    public String toString() {
+        return "Shipper[to " + peerName + " at " + book.position() + "]";
+    }
+}

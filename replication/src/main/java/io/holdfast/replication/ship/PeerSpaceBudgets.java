@@ -1,0 +1,112 @@
+package io.holdfast.replication.ship;
+
+import io.holdfast.storage.client.StoreStatus;
+import io.holdfast.storage.service.ClientBudget;
+import io.holdfast.storage.service.ClientBudget.Kind;
+import io.holdfast.storage.service.ClientBudgets;
+import io.holdfast.storage.service.FreeSpace;
+import io.holdfast.storage.service.StorageLimits;
+import java.time.Duration;
+import java.time.Instant;
+import java.util.UUID;
+import java.util.function.LongSupplier;
+
+/**
+ * Applies the rule for {@link FreeSpace} to the other site's store, which may be the smaller one, and cannot tell whose frames it gets.
+ * The log's order knows no clients, so it has one {@link ClientBudget}; and it stays out of the last tenth unless that covers all of the
+ * backlog. While it waits, complete backups go on ({@link PriorityShipper}), each from a budget of its client.
+ *
+ * <p>A pool counts as its fullest member, since a client can choose chunks that all go to that one. The budgets begin anew with
+ * the process. Only the shipper's thread comes here, but for {@link #complaint}.
+ */
+final class PeerSpaceBudgets {
+    /** Stands for the log's order, where a client is asked for. */
+    static final UUID LOG = new UUID(0, 0);
+
+    private static final String DISK_FULL =
+            "No space left on the other storage's disk but for complete backups of clients that have sent little. Make room there";
+    private static final String INDEX_FULL =
+            "No space left in the other storage's index but for complete backups of clients that have sent little. Give its server more memory (-Xmx)";
+
+    private final ClientBudgets budgets;
+    private final long freshNanos;
+    private final LongSupplier nanos;
+    private long heardAt;
+    private boolean heard;
+    private int members = 1;
+
+    /** Bytes that the log has still to offer. */
+    private long backlog;
+
+    // As the peer has told them, less what was sent since.
+    private FreeSpace disk = new FreeSpace(0, 0);
+    private FreeSpace index = new FreeSpace(0, 0);
+
+    private volatile String complaint = "";
+
+    /** @param fresh how long it counts what the peer has told */
+    PeerSpaceBudgets(Duration fresh, LongSupplier nanos) {
+        this.freshNanos = fresh.toNanos();
+        this.nanos = nanos;
+        this.budgets =
+                new ClientBudgets(
+                        StorageLimits.DEFAULT,
+                        resource -> resource == Kind.STORED_BYTES ? disk : index,
+                        nanos,
+                        Instant.EPOCH);
+    }
+
+    /** Whether the peer must be asked before {@link #take}. */
+    boolean isStale() {
+        return !heard || nanos.getAsLong() - heardAt >= freshNanos;
+    }
+
+    /** Notes what the peer says while nothing is on its way there. */
+    void heard(StoreStatus peer) {
+        heard = true;
+        heardAt = nanos.getAsLong();
+        members = peer.members();
+        disk = new FreeSpace(peer.roomBytes() / members, peer.diskBytes() / members);
+        index = FreeSpace.ofIndex(peer.frames() / members, peer.freeFrames() / members);
+    }
+
+    /** Takes space for a frame that is about to be sent for a client or the {@link #LOG}; false when it must wait. */
+    boolean take(UUID sender, int bytes) {
+        ClientBudget budget = budgets.of(sender.toString());
+        boolean isLog = sender.equals(LOG);
+        boolean fitsDisk =
+                budget.allows(Kind.STORED_BYTES, bytes)
+                        && (!isLog || disk.inLastTenth(bytes) == 0 || coversBacklog());
+        boolean fits = fitsDisk && budget.tryStore(1, bytes);
+        if (fits) {
+            disk = new FreeSpace(disk.free() - bytes, disk.total());
+            index = new FreeSpace(index.free() - 1, index.total());
+        }
+        if (isLog) {
+            backlog = Math.max(0, backlog - (fits ? bytes : 0));
+            complaint = fits ? "" : fitsDisk ? INDEX_FULL : DISK_FULL;
+        }
+        return fits;
+    }
+
+    /** Notes how long the backlog is. @return whether the log's order would have to wait before it has sent that */
+    boolean isShortOf(long bytes) {
+        backlog = bytes;
+        return !complaint.isEmpty() || !coversBacklog();
+    }
+
+    private boolean coversBacklog() {
+        return budgets.of(LOG.toString()).allows(Kind.STORED_BYTES, backlog / members);
+    }
+
+    /** Notes that the peer has all of the log. */
+    void caughtUp() {
+        backlog = 0;
+        complaint = "";
+    }
+
+    /** Why the log's order waits, for people; empty while it does not. */
+    String complaint() {
+        return complaint;
+    }
+}

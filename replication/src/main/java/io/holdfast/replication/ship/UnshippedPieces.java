@@ -1,0 +1,157 @@
+package io.holdfast.replication.ship;
+
+import io.holdfast.chunk.ChunkId;
+import io.holdfast.chunk.ChunkStore;
+import io.holdfast.chunk.ClientFrameScope;
+import io.holdfast.chunk.LogPosition;
+import io.holdfast.chunk.PieceHeader;
+import io.holdfast.chunk.StoreException;
+import java.io.IOException;
+import java.util.ArrayDeque;
+import java.util.ArrayList;
+import java.util.BitSet;
+import java.util.Deque;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.UUID;
+import java.util.function.Function;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The pieces in the rest of the log that the peer lacks, of each client the oldest first. A new store lacks also those that are long
+ * protected, and that the record has forgotten; so they are found in the log itself. For the {@link PriorityShipper}, while that rest does
+ * not fit at the peer, or may be a flood. Takes a number for each piece; for one thread.
+ */
+final class UnshippedPieces {
+    private static final int PAGE = 1_024;
+
+    private final ChunkStore local;
+    private final ClientFrameScope.Frames frames;
+    private final Map<UUID, Queue> clients = new HashMap<>();
+    private Function<PieceHeader, FrameShipper.Claim> claims = _ -> FrameShipper.Claim.NONE;
+    private LogPosition found = LogPosition.START;
+
+    /** Of one client. */
+    private static final class Queue {
+        final Deque<Integer> fresh = new ArrayDeque<>();
+
+        /** Tried before; for the rest other members are needed, or a slow proof. */
+        final Deque<Integer> again = new ArrayDeque<>();
+
+        /** So many of these are tried before the next look. */
+        int due;
+
+        PriorityShipper.@Nullable Piece piece;
+        int number;
+        boolean isFresh;
+        FrameShipper.Claim claim = FrameShipper.Claim.NONE;
+        long usedNanos;
+    }
+
+    UnshippedPieces(ChunkStore local, ClientFrameScope.Frames frames) {
+        this.local = local;
+        this.frames = frames;
+    }
+
+    /** Finds those after a position that it has not found yet, and lets all that wait be tried again. */
+    void look(
+            LogPosition from,
+            Function<PieceHeader, FrameShipper.Claim> now,
+            PriorityShipper.PeerLink line)
+            throws IOException {
+        claims = now;
+        for (Queue queue : clients.values()) {
+            queue.due = queue.again.size();
+            PriorityShipper.Piece piece = queue.piece;
+            if (piece != null) {
+                queue.claim = claimOf(piece.id);
+                piece.over |= queue.claim == FrameShipper.Claim.NONE;
+                piece.waits = false;
+            }
+        }
+        List<ChunkStore.TailEntry> page =
+                local.pieces(from.compareTo(found) > 0 ? from : found, PAGE);
+        while (!page.isEmpty()) {
+            List<ChunkId> ids = page.stream().map(ChunkStore.TailEntry::id).toList();
+            BitSet missing = line.missing(ids);
+            for (int i = missing.nextSetBit(0); i >= 0; i = missing.nextSetBit(i + 1)) {
+                Optional<PieceHeader> header = header(ids.get(i));
+                int number = frames.find(ids.get(i));
+                if (header.isPresent() && number >= 0) {
+                    UUID client = header.get().record().client();
+                    clients.computeIfAbsent(client, _ -> new Queue()).fresh.add(number);
+                }
+            }
+            found = page.getLast().after();
+            page = local.pieces(found, PAGE);
+        }
+    }
+
+    /** Of each client with this claim, the piece that can be sent now. */
+    List<PriorityShipper.Piece> ready(FrameShipper.Claim claim) throws IOException {
+        List<PriorityShipper.Piece> ready = new ArrayList<>();
+        for (Map.Entry<UUID, Queue> client : clients.entrySet()) {
+            PriorityShipper.Piece piece = current(client.getKey(), client.getValue());
+            if (piece != null && !piece.waits && client.getValue().claim == claim) {
+                piece.isLast = claim == FrameShipper.Claim.LAST;
+                ready.add(piece);
+            }
+        }
+        return ready;
+    }
+
+    /** Whether one can be sent now that has not been tried before. */
+    boolean hasFresh() throws IOException {
+        for (Map.Entry<UUID, Queue> client : clients.entrySet()) {
+            PriorityShipper.Piece piece = current(client.getKey(), client.getValue());
+            if (piece != null && !piece.waits && client.getValue().isFresh) {
+                return true;
+            }
+        }
+        return false;
+    }
+
+    /** Only a piece that waits for room holds up its client's later ones. */
+    private PriorityShipper.@Nullable Piece current(UUID client, Queue queue) throws IOException {
+        PriorityShipper.Piece last = queue.piece;
+        if (last != null) {
+            if (!last.over && (!last.waits || last.lacksRoom)) {
+                return last;
+            }
+            if (!last.over) {
+                queue.again.add(queue.number);
+            }
+            queue.usedNanos = last.usedNanos;
+            queue.piece = null;
+        }
+        while (queue.piece == null && (!queue.fresh.isEmpty() || queue.due > 0)) {
+            queue.isFresh = !queue.fresh.isEmpty();
+            queue.due -= queue.isFresh ? 0 : 1;
+            queue.number = (queue.isFresh ? queue.fresh : queue.again).remove();
+            ChunkId id = frames.id(queue.number);
+            queue.claim = claimOf(id);
+            if (queue.claim != FrameShipper.Claim.NONE) {
+                PriorityShipper.Piece piece = new PriorityShipper.Piece(id);
+                piece.client = client;
+                piece.usedNanos =
+                        queue.usedNanos; // many small pieces get no more time than a large one
+                queue.piece = piece;
+            }
+        }
+        return queue.piece;
+    }
+
+    private FrameShipper.Claim claimOf(ChunkId piece) throws IOException {
+        return header(piece).map(claims).orElse(FrameShipper.Claim.NONE);
+    }
+
+    private Optional<PieceHeader> header(ChunkId piece) throws IOException {
+        try {
+            return Optional.of(PieceHeader.parse(local.read(piece)));
+        } catch (StoreException e) {
+            return Optional.empty(); // swept; or damaged, which the log's order names
+        }
+    }
+}

@@ -1,0 +1,360 @@
+package io.holdfast.replication.site;
+
+import com.google.protobuf.ByteString;
+import io.holdfast.common.SecurityAlarmLog.Alarm;
+import io.holdfast.modeswitch.SiteAck;
+import io.holdfast.replication.proto.site.v1.Bucket;
+import io.holdfast.replication.proto.site.v1.CatchUp;
+import io.holdfast.replication.proto.site.v1.DescribeReply;
+import io.holdfast.replication.proto.site.v1.Disk;
+import io.holdfast.replication.proto.site.v1.Ending;
+import io.holdfast.replication.proto.site.v1.FloodedPort;
+import io.holdfast.replication.proto.site.v1.Intake;
+import io.holdfast.replication.proto.site.v1.Mute;
+import io.holdfast.replication.proto.site.v1.RaisedAlarm;
+import io.holdfast.replication.proto.site.v1.TailEntry;
+import io.holdfast.replication.proto.site.v1.TailHeader;
+import io.holdfast.replication.proto.site.v1.TailPart;
+import io.holdfast.replication.ship.ShipReport;
+import io.holdfast.replication.ship.ShipStatus;
+import io.holdfast.replication.state.ClusterState;
+import io.holdfast.replication.state.LogTail;
+import io.holdfast.standard.Epoch;
+import io.holdfast.standard.FormatException;
+import io.holdfast.standard.Site;
+import io.holdfast.storage.service.ClientBudgets;
+import io.holdfast.transport.tls.HandshakeLimiter.Flood;
+import io.holdfast.transport.wire.WireCodec;
+import java.time.Instant;
+import java.time.temporal.ChronoUnit;
+import java.util.ArrayList;
+import java.util.Iterator;
+import java.util.List;
+import java.util.Optional;
+import java.util.UUID;
+import java.util.function.Consumer;
+
+/** Values to and from {@code site.proto}. */
+final class SiteProtoCodec {
+    /** Pieces of a state as they are sent. */
+    static final int PART_BYTES = 1 << 20;
+
+    private SiteProtoCodec() {}
+
+    static Optional<Epoch> epoch(long encoded) {
+        return encoded == 0 ? Optional.empty() : Optional.of(Epoch.decode(encoded));
+    }
+
+    static long epoch(Optional<Epoch> epoch) {
+        return epoch.map(Epoch::encoded).orElse(0L);
+    }
+
+    static Epoch requireEpoch(long encoded, String what) {
+        return epoch(encoded).orElseThrow(() -> new FormatException(what, "0", 0, "an epoch"));
+    }
+
+    static io.holdfast.replication.proto.site.v1.SiteAck toProto(SiteAck ack) {
+        return io.holdfast.replication.proto.site.v1.SiteAck.newBuilder()
+                .setLineage(WireCodec.bytes(ack.lineage()))
+                .setEpoch(ack.epoch().encoded())
+                .setIndex(ack.index())
+                .setNode(ack.node())
+                .setIncarnation(WireCodec.bytes(ack.incarnation()))
+                .setPromise(ack.promise().encoded())
+                .build();
+    }
+
+    static SiteAck of(io.holdfast.replication.proto.site.v1.SiteAck p) {
+        return new SiteAck(
+                WireCodec.uuid(p.getLineage(), "lineage"),
+                requireEpoch(p.getEpoch(), "epoch"),
+                p.getIndex(),
+                p.getNode(),
+                WireCodec.uuid(p.getIncarnation(), "incarnation"),
+                requireEpoch(p.getPromise(), "promise"));
+    }
+
+    static DescribeReply toProto(NodeDescription d) {
+        return DescribeReply.newBuilder()
+                .setNode(d.node())
+                .setIncarnation(WireCodec.bytes(d.incarnation()))
+                .setSite(d.site().word())
+                .setState(d.state())
+                .setEpoch(epoch(d.epoch()))
+                .setPromise(epoch(d.promise()))
+                .setAdmitted(d.admitted())
+                .setLineage(d.lineage().map(WireCodec::bytes).orElse(ByteString.EMPTY))
+                .setAppliedIndex(d.appliedIndex())
+                .setLastTerm(d.lastTerm())
+                .setLastIndex(d.lastIndex())
+                .setLastContactMicros(d.lastContactMicros())
+                .setLeader(d.leader())
+                .setReplState(d.replMode())
+                .setReplSinceMicros(d.replSinceMicros())
+                .setVersion(d.version())
+                .setMbrRevision(d.mbrRevision())
+                .setCatchUp(toProto(d.shipping().catchUp()))
+                .addAllDamage(d.shipping().damage())
+                .addAllStoreNotes(d.shipping().notes())
+                .setClockMicros(d.machine().clockMicros())
+                .addAllDisks(
+                        d.machine().disks().stream()
+                                .map(x ->
+                                        Disk.newBuilder()
+                                                .setFolder(x.folder())
+                                                .setFreeBytes(x.freeBytes())
+                                                .setTotalBytes(x.totalBytes())
+                                                .setFullMicros(x.fullMicros())
+                                                .build())
+                                .toList())
+                .addAllMute(
+                        d.machine().mute().stream()
+                                .map(x ->
+                                        Mute.newBuilder()
+                                                .setAlert(x.alert())
+                                                .setWhy(x.why())
+                                                .build())
+                                .toList())
+                .setBucket(
+                        d.machine()
+                                .bucket()
+                                .map(SiteProtoCodec::toProto)
+                                .orElse(Bucket.getDefaultInstance()))
+                .addAllFloods(d.machine().floods().stream().map(SiteProtoCodec::toProto).toList())
+                .addAllAlarms(d.machine().alarms().stream().map(SiteProtoCodec::toProto).toList())
+                .setIntake(
+                        d.machine()
+                                .intake()
+                                .map(SiteProtoCodec::toProto)
+                                .orElse(Intake.getDefaultInstance()))
+                .addAllEndings(
+                        d.machine().certificates().stream()
+                                .map(x ->
+                                        Ending.newBuilder()
+                                                .setIdentity(x.identity())
+                                                .setName(x.name())
+                                                .setUntilMicros(x.untilMicros())
+                                                .setProblem(x.problem())
+                                                .build())
+                                .toList())
+                .build();
+    }
+
+    static NodeDescription of(DescribeReply p) {
+        return new NodeDescription(
+                p.getNode(),
+                WireCodec.uuid(p.getIncarnation(), "incarnation"),
+                Site.ofWord(p.getSite()),
+                p.getState(),
+                epoch(p.getEpoch()),
+                epoch(p.getPromise()),
+                p.getAdmitted(),
+                p.getLineage().isEmpty()
+                        ? Optional.<UUID>empty()
+                        : Optional.of(WireCodec.uuid(p.getLineage(), "lineage")),
+                p.getAppliedIndex(),
+                p.getLastTerm(),
+                p.getLastIndex(),
+                p.getLastContactMicros(),
+                p.getLeader(),
+                p.getReplState(),
+                p.getReplSinceMicros(),
+                p.getVersion(),
+                new ShipReport(
+                        p.hasCatchUp() ? of(p.getCatchUp()) : ShipStatus.CatchUp.NONE,
+                        p.getDamageList(),
+                        p.getStoreNotesList()),
+                new HostHealthReport(
+                        p.getClockMicros(),
+                        p.getDisksList().stream()
+                                .limit(HostHealthReport.MOST)
+                                .map(x ->
+                                        new HostHealthReport.Disk(
+                                                x.getFolder(),
+                                                x.getFreeBytes(),
+                                                x.getTotalBytes(),
+                                                x.getFullMicros()))
+                                .toList(),
+                        p.getEndingsList().stream()
+                                .limit(HostHealthReport.MOST)
+                                .map(x ->
+                                        new HostHealthReport.ExpiringCertificate(
+                                                x.getIdentity(),
+                                                x.getName(),
+                                                x.getUntilMicros(),
+                                                x.getProblem()))
+                                .toList(),
+                        p.getMuteList().stream()
+                                .limit(HostHealthReport.MOST)
+                                .map(x ->
+                                        new HostHealthReport.UnsentAlert(x.getAlert(), x.getWhy()))
+                                .toList(),
+                        of(p.getBucket()),
+                        of(p.getIntake()),
+                        p.getFloodsList().stream()
+                                .limit(HostHealthReport.MOST)
+                                .map(x -> new Flood(x.getPort(), x.getFrom(), x.getWho()))
+                                .toList(),
+                        p.getAlarmsList().stream()
+                                .limit(HostHealthReport.MOST)
+                                .map(SiteProtoCodec::of)
+                                .toList()),
+                p.getMbrRevision());
+    }
+
+    private static RaisedAlarm toProto(Alarm a) {
+        return RaisedAlarm.newBuilder()
+                .setSubject(a.subject())
+                .setKind(a.kind())
+                .setCount(a.count())
+                .setLastMicros(ChronoUnit.MICROS.between(Instant.EPOCH, a.last()))
+                .setMessage(a.message())
+                .build();
+    }
+
+    private static Alarm of(RaisedAlarm p) {
+        Instant last = Instant.EPOCH.plus(Math.max(0, p.getLastMicros()), ChronoUnit.MICROS);
+        return new Alarm(p.getSubject(), p.getKind(), p.getCount(), last, p.getMessage());
+    }
+
+    private static FloodedPort toProto(Flood f) {
+        return FloodedPort.newBuilder().setPort(f.port()).setFrom(f.from()).setWho(f.who()).build();
+    }
+
+    private static Intake toProto(HostHealthReport.Intake i) {
+        Intake.Builder intake = Intake.newBuilder().setFolder(i.folder()).setRefuses(i.refuses());
+        for (ClientBudgets.Sender one : i.senders()) {
+            intake.addSendersBuilder()
+                    .setClient(one.client())
+                    .setBytes(one.bytes())
+                    .setLately(one.lately());
+        }
+        return intake.build();
+    }
+
+    private static Optional<HostHealthReport.Intake> of(Intake p) {
+        List<ClientBudgets.Sender> senders =
+                p.getSendersList().stream()
+                        .limit(HostHealthReport.MOST)
+                        .map(x ->
+                                new ClientBudgets.Sender(
+                                        x.getClient(),
+                                        Math.max(0, x.getBytes()),
+                                        Math.max(0, x.getLately())))
+                        .toList();
+        return p.getFolder().isEmpty()
+                ? Optional.empty()
+                : Optional.of(new HostHealthReport.Intake(p.getFolder(), p.getRefuses(), senders));
+    }
+
+    private static Bucket toProto(HostHealthReport.BucketState b) {
+        return Bucket.newBuilder()
+                .setLocation(b.location())
+                .setTrouble(b.trouble())
+                .setSinceMicros(b.sinceMicros())
+                .setWaitingBytes(b.waitingBytes())
+                .build();
+    }
+
+    private static Optional<HostHealthReport.BucketState> of(Bucket p) {
+        return p.getLocation().isEmpty()
+                ? Optional.empty()
+                : Optional.of(
+                        new HostHealthReport.BucketState(
+                                p.getLocation(),
+                                p.getTrouble(),
+                                p.getSinceMicros(),
+                                Math.max(0, p.getWaitingBytes())));
+    }
+
+    private static CatchUp toProto(ShipStatus.CatchUp c) {
+        return CatchUp.newBuilder()
+                .setDone(c.done())
+                .setFramesMissing(c.framesMissing())
+                .setBytesMissing(c.bytesMissing())
+                .setFramesMoved(c.framesMoved())
+                .setBytesMoved(c.bytesMoved())
+                .build();
+    }
+
+    private static ShipStatus.CatchUp of(CatchUp p) {
+        return new ShipStatus.CatchUp(
+                p.getDone(),
+                Math.max(0, p.getFramesMissing()),
+                Math.max(0, p.getBytesMissing()),
+                Math.max(0, p.getFramesMoved()),
+                Math.max(0, p.getBytesMoved()));
+    }
+
+    static void send(LogTail tail, Consumer<TailPart> to) {
+        to.accept(
+                TailPart.newBuilder()
+                        .setHeader(
+                                TailHeader.newBuilder()
+                                        .setLineage(WireCodec.bytes(tail.lineage()))
+                                        .setAppliedTerm(tail.appliedTerm())
+                                        .setAppliedIndex(tail.appliedIndex())
+                                        .setLastTerm(tail.lastTerm())
+                                        .setLastIndex(tail.lastIndex())
+                                        .setStateBytes(tail.state().size())
+                                        .setEntries(tail.entries().size())
+                                        .setJoined(tail.joined().encoded()))
+                        .build());
+        for (int at = 0; at < tail.state().size(); at += PART_BYTES) {
+            int end = Math.min(tail.state().size(), at + PART_BYTES);
+            to.accept(TailPart.newBuilder().setState(tail.state().substring(at, end)).build());
+        }
+        for (LogTail.LogEntry entry : tail.entries()) {
+            to.accept(
+                    TailPart.newBuilder()
+                            .setEntry(
+                                    TailEntry.newBuilder()
+                                            .setTerm(entry.term())
+                                            .setIndex(entry.index())
+                                            .setData(entry.data()))
+                            .build());
+        }
+    }
+
+    /** Reads what {@link #send} sent. @throws FormatException when something is missing */
+    static LogTail receive(Iterator<TailPart> parts) {
+        if (!parts.hasNext()) {
+            throw new FormatException("log tail", "nothing", 0, "a header");
+        }
+        TailHeader header = parts.next().getHeader();
+        List<ByteString> state = new ArrayList<>();
+        List<LogTail.LogEntry> entries = new ArrayList<>();
+        while (parts.hasNext()) {
+            TailPart part = parts.next();
+            switch (part.getPartCase()) {
+                case STATE -> state.add(part.getState());
+                case ENTRY ->
+                        entries.add(
+                                new LogTail.LogEntry(
+                                        part.getEntry().getTerm(),
+                                        part.getEntry().getIndex(),
+                                        part.getEntry().getData()));
+                case HEADER, PART_NOT_SET ->
+                        throw new FormatException(
+                                "log tail", part.getPartCase().name(), 0, "state or entry");
+            }
+        }
+        ByteString bytes = ByteString.copyFrom(state);
+        if (bytes.size() != header.getStateBytes() || entries.size() != header.getEntries()) {
+            throw new FormatException(
+                    "log tail",
+                    bytes.size() + " bytes and " + entries.size() + " entries",
+                    0,
+                    header.getStateBytes() + " and " + header.getEntries());
+        }
+        return new LogTail(
+                        WireCodec.uuid(header.getLineage(), "lineage"),
+                        header.getAppliedTerm(),
+                        header.getAppliedIndex(),
+                        bytes,
+                        entries,
+                        header.getLastTerm(),
+                        header.getLastIndex())
+                .joinedIn(epoch(header.getJoined()).orElse(ClusterState.NO_EPOCH));
+    }
+}

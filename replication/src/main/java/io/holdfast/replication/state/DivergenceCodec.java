@@ -1,0 +1,124 @@
+package io.holdfast.replication.state;
+
+import com.google.protobuf.ByteString;
+import com.google.protobuf.InvalidProtocolBufferException;
+import io.holdfast.replication.proto.cluster.v1.ReturnReport;
+import io.holdfast.standard.FormatException;
+import java.util.Optional;
+import java.util.TreeSet;
+
+/** Writes the report of a returned site as {@code cluster.proto} says, and reads it back. */
+final class DivergenceCodec {
+    private DivergenceCodec() {}
+
+    static ReturnReport report(DivergenceReport r) {
+        var b =
+                ReturnReport.newBuilder()
+                        .setLineage(ValueCodec.uuid(r.lineage()))
+                        .setEpoch(ValueCodec.epoch(r.epoch()))
+                        .setForkIndex(r.forkIndex())
+                        .addAllMembers(r.members())
+                        .setLastTerm(r.lastTerm())
+                        .setLastIndex(r.lastIndex())
+                        .setTimeMicros(r.timeMicros());
+        for (DivergentResource item : r.resources()) {
+            var i = b.addResourcesBuilder().setId(ValueCodec.uuid(item.id()));
+            item.base().ifPresent(v -> i.setBase(ValueCodec.resource(v)));
+            item.theirs().ifPresent(v -> i.setTheirs(ValueCodec.resource(v)));
+            for (DivergentResource.Change c : item.changes()) {
+                i.addChangesBuilder()
+                        .setIndex(c.index())
+                        .setTimeMicros(c.timeMicros())
+                        .setDeletes(c.deletes());
+            }
+        }
+        for (DivergentJob job : r.jobs()) {
+            var j =
+                    b.addJobsBuilder()
+                            .setJob(ValueCodec.uuid(job.job()))
+                            .setKind(job.kind())
+                            .setClient(ValueCodec.uuid(job.client()))
+                            .setState(job.state().name())
+                            .setOpenedMicros(job.openedMicros())
+                            .setEndedMicros(job.endedMicros())
+                            .setFate(job.fate().name())
+                            .setMessage(job.message());
+            job.theirs().ifPresent(h -> j.setTheirs(ByteString.copyFrom(h.bytes())));
+            job.ours().ifPresent(h -> j.setOurs(ByteString.copyFrom(h.bytes())));
+        }
+        r.notes().forEach(n -> b.addNotes(ValueCodec.audit(n)));
+        r.signature()
+                .ifPresent(s ->
+                        b.getSignatureBuilder()
+                                .setWho(s.who())
+                                .setTimeMicros(s.timeMicros())
+                                .setReason(s.reason()));
+        return b.build();
+    }
+
+    static DivergenceReport report(ByteString bytes) {
+        try {
+            return report(ReturnReport.parseFrom(bytes));
+        } catch (InvalidProtocolBufferException e) {
+            throw ValueCodec.damaged("report of a return", e);
+        }
+    }
+
+    static DivergenceReport report(ReturnReport p) {
+        return new DivergenceReport(
+                ValueCodec.uuid(p.getLineage()),
+                ValueCodec.epoch(p.getEpoch()),
+                p.getForkIndex(),
+                new TreeSet<>(p.getMembersList()),
+                p.getLastTerm(),
+                p.getLastIndex(),
+                p.getResourcesList().stream().map(DivergenceCodec::divergentResource).toList(),
+                p.getJobsList().stream().map(DivergenceCodec::divergentJob).toList(),
+                p.getNotesList().stream().map(ValueCodec::audit).toList(),
+                p.getTimeMicros(),
+                p.hasSignature()
+                        ? Optional.of(
+                                new DivergenceReport.Signature(
+                                        p.getSignature().getWho(),
+                                        p.getSignature().getTimeMicros(),
+                                        p.getSignature().getReason()))
+                        : Optional.empty());
+    }
+
+    private static DivergentResource divergentResource(
+            io.holdfast.replication.proto.cluster.v1.DivergentResource p) {
+        return new DivergentResource(
+                ValueCodec.uuid(p.getId()),
+                p.hasBase() ? Optional.of(ValueCodec.resource(p.getBase())) : Optional.empty(),
+                p.hasTheirs() ? Optional.of(ValueCodec.resource(p.getTheirs())) : Optional.empty(),
+                p.getChangesList().stream()
+                        .map(c ->
+                                new DivergentResource.Change(
+                                        c.getIndex(), c.getTimeMicros(), c.getDeletes()))
+                        .toList());
+    }
+
+    private static DivergentJob divergentJob(
+            io.holdfast.replication.proto.cluster.v1.DivergentJob p) {
+        return new DivergentJob(
+                ValueCodec.uuid(p.getJob()),
+                p.getKind(),
+                ValueCodec.uuid(p.getClient()),
+                JobState.ofWord(p.getState()),
+                p.getOpenedMicros(),
+                p.getEndedMicros(),
+                fate(p.getFate()),
+                ValueCodec.chunkId(p.getTheirs()),
+                ValueCodec.chunkId(p.getOurs()),
+                p.getMessage());
+    }
+
+    private static DivergentJob.Fate fate(String word) {
+        for (DivergentJob.Fate fate : DivergentJob.Fate.values()) {
+            if (fate.name().equals(word)) {
+                return fate;
+            }
+        }
+        throw new FormatException("fate of a job", word, 0, "RECOVERED, ABORTED, ...");
+    }
+}

@@ -1,0 +1,181 @@
+package io.holdfast.replication.state;
+
+import io.holdfast.standard.CatalogRecord;
+import io.holdfast.standard.DeviceResource;
+import io.holdfast.standard.FormatException;
+import io.holdfast.standard.Identifier;
+import io.holdfast.standard.PolicyResource;
+import io.holdfast.standard.Resource;
+import io.holdfast.standard.Retention;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.Comparator;
+import java.util.List;
+import java.util.Objects;
+import java.util.Optional;
+import java.util.Set;
+
+/**
+ * The rules for which resources refer to which others, and what each may remove. The record keeps to it whoever writes:
+ * nobody names what is not there, and nothing goes that somebody needs. Pure.
+ *
+ * <table>
+ * <caption>Who names whom, by name</caption>
+ * <tr><td>client</td><td>a domain key, a group, a catalog</td></tr>
+ * <tr><td>group</td><td>a schedule, a policy, a device</td></tr>
+ * <tr><td>alert</td><td>a group</td></tr>
+ * </table>
+ *
+ * <p>Besides, the pieces of a backup need their client, the device that they were sent to and their catalog, until
+ * they have expired, and the MBR its default catalog. An open job needs its client: the keys of what it writes are there.
+ */
+public final class ReferentialIntegrity {
+    /** In this column of a client, not in its info, stands the catalog's name. */
+    private static final String CATALOG = "catalog";
+
+    private record Naming(Resource.Type from, String key, Resource.Type to) {}
+
+    private static final List<Naming> TABLE =
+            List.of(
+                    new Naming(Resource.Type.CLIENT, "domainKey", Resource.Type.DOMAIN_KEY),
+                    new Naming(Resource.Type.CLIENT, "group", Resource.Type.GROUP),
+                    new Naming(Resource.Type.CLIENT, CATALOG, Resource.Type.CATALOG),
+                    new Naming(Resource.Type.ALERT, "group", Resource.Type.GROUP),
+                    new Naming(Resource.Type.GROUP, "schedule", Resource.Type.SCHEDULE),
+                    new Naming(Resource.Type.GROUP, "policy", Resource.Type.POLICY),
+                    new Naming(Resource.Type.GROUP, "device", Resource.Type.DEVICE));
+
+    /** Keys that say how long data stays, or lead there. */
+    private static final Set<String> RULING =
+            Set.of(
+                    "group",
+                    "policy",
+                    PolicyResource.RETENTION,
+                    PolicyResource.RETENTION_DR,
+                    PolicyResource.DR_MAY_EXPIRE_FIRST);
+
+    private ReferentialIntegrity() {}
+
+    /** Why a policy cannot become another one: its lock would be shorter. Empty when it can. */
+    static Optional<String> unlocks(Resource old, Resource next) {
+        if (old.type() != Resource.Type.POLICY) {
+            return Optional.empty();
+        }
+        Duration lock = PolicyResource.lock(old.info());
+        return PolicyResource.lock(next.info()).compareTo(lock) >= 0
+                ? Optional.empty()
+                : Optional.of("it is locked for " + Retention.of(lock));
+    }
+
+    /** Whether a key would lose something. Its slots are the only way into the backups of a client that is gone. */
+    static boolean replacesKey(Resource old, Resource next) {
+        return old.type() == Resource.Type.DOMAIN_KEY
+                && !next.info().entrySet().containsAll(old.info().entrySet());
+    }
+
+    /** Whether one resource says something else of how long data stays than another does. */
+    static boolean rulesOtherwise(Resource one, Resource other) {
+        return RULING.stream()
+                .anyMatch(key -> !Objects.equals(one.info().get(key), other.info().get(key)));
+    }
+
+    /** The same resources, each after those that it names. */
+    public static List<Resource> inOrder(List<Resource> resources) {
+        List<Resource> sorted = new ArrayList<>(resources);
+        sorted.sort(
+                Comparator.comparingInt(r ->
+                        r.type() == Resource.Type.CLIENT || r.type() == Resource.Type.ALERT
+                                ? 2
+                                : r.type() == Resource.Type.GROUP ? 1 : 0));
+        return sorted;
+    }
+
+    /** What a resource names and the record does not have, as a sentence's end; empty when all is there. */
+    static Optional<String> missing(ClusterState state, Resource resource) {
+        return TABLE.stream()
+                .filter(n -> n.from() == resource.type())
+                .flatMap(n ->
+                        named(resource, n).stream()
+                                .filter(name -> state.resource(n.to(), name).isEmpty())
+                                .map(name -> n.to().word() + " '" + name + "'"))
+                .findFirst();
+    }
+
+    private static Optional<String> named(Resource resource, Naming naming) {
+        return (naming.key().equals(CATALOG)
+                        ? resource.catalog()
+                        : Optional.ofNullable(resource.info().get(naming.key())))
+                .filter(name -> !name.isEmpty());
+    }
+
+    /**
+     * Why a resource must keep its name, or stay at all; empty when nobody needs it.
+     *
+     * @param goes whether it is deleted, not only renamed
+     */
+    static Optional<String> needed(ClusterState state, Resource resource, boolean goes) {
+        Optional<String> byName =
+                TABLE.stream()
+                        .filter(n -> n.to() == resource.type())
+                        .flatMap(n ->
+                                state.resources(n.from()).stream()
+                                        .map(VersionedResource::resource)
+                                        .filter(r ->
+                                                named(r, n).equals(Optional.of(resource.name())))
+                                        .map(r -> r.type().word() + " '" + r.name() + "' names it"))
+                        .findFirst();
+        if (byName.isPresent()) {
+            return byName;
+        }
+        if (resource.type() == Resource.Type.CATALOG
+                && state.mbr()
+                        .filter(m -> m.defaultCatalog().equals(resource.name()))
+                        .isPresent()) {
+            return Optional.of("it is the cluster's default catalog");
+        }
+        if (!goes && resource.type() != Resource.Type.CATALOG) {
+            return Optional.empty(); // pieces know their client and their device otherwise
+        }
+        Optional<String> open =
+                resource.type() == Resource.Type.CLIENT
+                        ? state.jobsOf(resource.id()).stream()
+                                .filter(j -> j.state() == JobState.OPEN || j.awaitsSuccessor())
+                                .map(j -> "job " + j.id() + " of it has not ended")
+                                .findFirst()
+                        : Optional.empty();
+        if (open.isPresent()) {
+            return open;
+        }
+        long pieces =
+                state.jobs().stream()
+                        .filter(j -> j.expiredMicros() == 0)
+                        .flatMap(j -> j.row().stream())
+                        .filter(row -> isOf(row, resource))
+                        .count();
+        return pieces == 0
+                ? Optional.empty()
+                : Optional.of(
+                        pieces
+                                + (pieces == 1 ? " piece needs it" : " pieces need it")
+                                + " until they have expired");
+    }
+
+    private static boolean isOf(CatalogRecord row, Resource resource) {
+        return switch (resource.type()) {
+            case CLIENT -> row.client().equals(resource.id());
+            case CATALOG -> row.originCatalog().equals(resource.name());
+            case DEVICE -> isAt(row, resource);
+            default -> false;
+        };
+    }
+
+    private static boolean isAt(CatalogRecord row, Resource device) {
+        try {
+            return Identifier.parse(row.location())
+                    .endpoint()
+                    .equals(DeviceResource.of(device).storage());
+        } catch (FormatException e) {
+            return false; // not written by a server of this kind: it never held a piece
+        }
+    }
+}

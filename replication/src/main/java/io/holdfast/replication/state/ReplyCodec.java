@@ -1,0 +1,39 @@
+package io.holdfast.replication.state;
+
+import com.google.protobuf.ByteString;
+import com.google.protobuf.InvalidProtocolBufferException;
+import io.holdfast.replication.proto.cluster.v1.Reply;
+import io.holdfast.standard.FormatException;
+
+/** Encodes the reply to a write as message {@code Reply} of {@code cluster.proto}. */
+public final class ReplyCodec {
+    private ReplyCodec() {}
+
+    /**
+     * A reply with its place in the log.
+     *
+     * @param reply the state machine's answer
+     * @param index of the entry that was first answered so
+     * @param term of the entry that brought this answer
+     */
+    public record WriteReply(CommandReply reply, long index, long term) {}
+
+    /** The bytes of a reply. */
+    public static ByteString bytes(WriteReply reply) {
+        return ValueCodec.reply(reply.reply()).toBuilder()
+                .setIndex(reply.index())
+                .setTerm(reply.term())
+                .build()
+                .toByteString();
+    }
+
+    /** Reads {@link #bytes}. @throws FormatException when they are damaged */
+    public static WriteReply parse(ByteString bytes) {
+        try {
+            var p = Reply.parseFrom(bytes);
+            return new WriteReply(ValueCodec.reply(p), p.getIndex(), p.getTerm());
+        } catch (InvalidProtocolBufferException e) {
+            throw new FormatException("reply", String.valueOf(e.getMessage()), 0, "cluster.proto");
+        }
+    }
+}

@@ -1,0 +1,110 @@
+package io.holdfast.node.console;
+
+import io.holdfast.node.api.Moment;
+import io.holdfast.node.api.StatusView.Need;
+import io.holdfast.web.page.PageFormat;
+import io.holdfast.web.page.PageLinks;
+import java.time.Instant;
+import java.time.format.DateTimeParseException;
+import java.util.List;
+import java.util.Map;
+import java.util.regex.Pattern;
+
+/**
+ * A problem from {@code status} in a page's words, with a button in place of its command. Pure.
+ *
+ * @param page on which somebody goes on with it
+ */
+public record ActionItem(String text, String button, String page) {
+    private static final String CLIENT = "client ";
+    private static final Pattern TIME =
+            Pattern.compile("\\d{4}-\\d\\d-\\d\\dT\\d\\d:\\d\\d:\\d\\dZ");
+    private static final Pattern JOB = Pattern.compile("holdfast jobs [0-9a-f-]{36}");
+
+    /** What a terminal is told, and what a page says there. */
+    private static final List<Map.Entry<Pattern, String>> WORDS =
+            List.of(
+                    say(" \\((holdfast[a-z ]+|--[a-z-]+)\\)", ""),
+                    say("^RPO AT RISK", "Not safe at both sites"),
+                    say("replication is [A-Z_]+, ", ""),
+                    say("data piece", "backup"),
+                    say(
+                            "ack policy protection: writes are refused",
+                            "changes are refused until both sites have them"),
+                    say("was fenced by epoch \\S+:", "has been taken over from:"),
+                    say("has reconciled", "has caught up"),
+                    say(" FAILED\\b", " failed"),
+                    say(" (CANCELLED|CHECKPOINTED)\\b", " was stopped"),
+                    say(" COMPLETE(_WITH_WARNINGS)?\\b", " is not whole"),
+                    say("^ALARM", "Alarm about"));
+
+    private static Map.Entry<Pattern, String> say(String terminal, String page) {
+        return Map.entry(Pattern.compile(terminal), page);
+    }
+
+    /** Of one line of the status. */
+    public static ActionItem of(Need need) {
+        String text = plain(need.what());
+        if (JOB.matcher(need.next()).matches()) {
+            return new ActionItem(text, "See why", "/jobs/" + last(need.next()));
+        }
+        if (need.kind().matches("not-certified|owner-asks")) {
+            return new ActionItem(
+                    text,
+                    "Read and answer",
+                    PageLinks.to(
+                            "/do/owner/messages", "0", need.subject().substring(CLIENT.length())));
+        }
+        if (need.subject().startsWith(CLIENT)) {
+            return new ActionItem(
+                    text,
+                    "See the client",
+                    PageLinks.client(need.subject().substring(CLIENT.length())));
+        }
+        return switch (need.kind()) {
+            case "active-silent", "waits" -> new ActionItem(text, "To the takeover", "/takeover");
+            case "rpo-at-risk", "fenced", "returned", "not-shipped", "stuck" ->
+                    new ActionItem(text, "See the sites", "/dr");
+            case "bucket",
+                    "damage",
+                    "deletion-fails",
+                    "deletion-waits",
+                    "device-elsewhere",
+                    "disk",
+                    "index",
+                    "storage-lost",
+                    "record-not-copied" ->
+                    new ActionItem(text, "See the storage", "/storage");
+            case "row-set-aside" -> new ActionItem(text, "See the catalogs", "/catalogs");
+            case "clock", "console", "flood", "unreachable", "no-answer", "site-leaves" ->
+                    new ActionItem(text, "See the nodes", "/cluster");
+            case "certificate" -> new ActionItem(text, "See the certificates", "/keys");
+            case "approval" ->
+                    new ActionItem(
+                            text, "Decide", "/approvals/" + PageLinks.part(last(need.subject())));
+            default -> new ActionItem(text, "Look", "/alerts");
+        };
+    }
+
+    private static String last(String words) {
+        return words.substring(words.lastIndexOf(' ') + 1);
+    }
+
+    /** The line alone. What stands in quotes is somebody's own words, and stays. */
+    public static String plain(String line) {
+        int quote = line.contains("\"") ? line.indexOf('"') : line.length();
+        String ours = TIME.matcher(line.substring(0, quote)).replaceAll(time -> date(time.group()));
+        for (Map.Entry<Pattern, String> word : WORDS) {
+            ours = word.getKey().matcher(ours).replaceAll(word.getValue());
+        }
+        return ours + line.substring(quote);
+    }
+
+    private static String date(String time) {
+        try {
+            return PageFormat.date(Moment.of(Instant.parse(time).toEpochMilli() * 1000));
+        } catch (DateTimeParseException e) {
+            return time;
+        }
+    }
+}

@@ -1,0 +1,189 @@
+package io.holdfast.node.console;
+
+import io.holdfast.node.api.ApiException;
+import io.holdfast.node.api.Caller;
+import io.holdfast.node.api.Origin;
+import io.holdfast.node.cli.CommandInvocation;
+import io.holdfast.node.cli.CommandSandbox;
+import io.holdfast.node.cli.ConsoleCommand;
+import io.micronaut.http.HttpResponse;
+import jakarta.annotation.PreDestroy;
+import jakarta.inject.Singleton;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.TimeUnit;
+
+/**
+ * Runs commands of {@code holdfast} in this process, each as the person who asks ({@link CommandSandbox}), and keeps what they have
+ * written for a while, in memory and for that person alone. Thread-safe.
+ */
+@Singleton
+public final class CommandRunner {
+    static final int MOST_RUNNING = 8;
+    static final int MOST_RUNNING_EACH = 3;
+    static final int MOST_KEPT_EACH = 10;
+    private static final int MOST_KEPT = 200;
+    private static final int MOST_CHARS = 8 << 20;
+    private static final Duration LONGEST = Duration.ofHours(1);
+    private static final Duration KEPT = Duration.ofMinutes(30);
+
+    /** Most commands have ended by then, and their page need not be loaded twice. */
+    private static final Duration QUICK = Duration.ofSeconds(3);
+
+    private static final Duration PATIENCE = Duration.ofMinutes(1);
+
+    /** The oldest first. */
+    private final List<CommandRun> runs = new ArrayList<>();
+
+    /** The address of a command's form. */
+    public static String path(ConsoleCommand command) {
+        return "/do/" + command.words().replace(' ', '/');
+    }
+
+    /** Whether the command with these words is offered to the person. The gate still decides each of its calls. */
+    public static boolean may(ConsoleRequest visit, String words) {
+        return ConsoleCommand.find(words).filter(o -> o.isFor(visit.rights())).isPresent();
+    }
+
+    /** The same, or it throws the refusal. */
+    public static void require(ConsoleRequest visit, ConsoleCommand command) {
+        if (!may(visit, command.words())) {
+            throw ApiException.forbidden(
+                    "As "
+                            + visit.rights().title()
+                            + " you may not "
+                            + command.permission().deed()
+                            + ".",
+                    "Ask an administrator.");
+        }
+    }
+
+    /**
+     * Runs a command, and sends the browser to the page that shows its output as it comes.
+     *
+     * @param typed the cluster's name, if the person has typed it; else that page asks for it where the command does
+     * @param back where a button leads afterwards
+     */
+    public HttpResponse<?> show(
+            ConsoleRequest visit, CommandInvocation invocation, String typed, String back) {
+        return visit.go(run(visit, invocation, typed, false).address(back));
+    }
+
+    /**
+     * Runs a short command, and answers what it prints with {@code --json}.
+     *
+     * @throws ApiException with what it has said instead
+     */
+    public <T> T json(
+            ConsoleRequest visit, CommandInvocation invocation, String typed, Class<T> type) {
+        return run(visit, invocation, typed, true).json(type);
+    }
+
+    /**
+     * Starts a command, and waits some seconds for its end; with {@code json}, a minute.
+     *
+     * @throws ApiException when it is not started: the person may not, a value does not fit, or too many run
+     */
+    public CommandRun run(
+            ConsoleRequest visit, CommandInvocation invocation, String typed, boolean json) {
+        require(visit, invocation.offer());
+        invocation.check();
+        Origin origin = Origin.of(visit.request().getRemoteAddress());
+        Path context = visit.person().context();
+        CommandRun run =
+                start(
+                        visit.person().caller(),
+                        invocation,
+                        LONGEST,
+                        (out, err) -> {
+                            try (CommandSandbox sandbox =
+                                    new CommandSandbox(invocation, context, typed)) {
+                                int code = origin.during(() -> sandbox.run(out, err, json));
+                                if (sandbox.isUnconfirmed()) {
+                                    return CommandRun.State.UNCONFIRMED;
+                                }
+                                return sandbox.isWaiting()
+                                        ? CommandRun.State.WAITING
+                                        : CommandRun.State.of(code);
+                            }
+                        });
+        run.await(json ? PATIENCE : QUICK);
+        return run;
+    }
+
+    synchronized CommandRun start(
+            Caller person, CommandInvocation invocation, Duration longest, CommandRun.Work work) {
+        List<CommandRun> running =
+                runs.stream().filter(r -> r.state() == CommandRun.State.RUNNING).toList();
+        long own = running.stream().filter(r -> r.isOf(person)).count();
+        if (running.size() >= MOST_RUNNING || own >= MOST_RUNNING_EACH) {
+            throw new ApiException(
+                    ApiException.Kind.UNAVAILABLE,
+                    "This node runs "
+                            + running.size()
+                            + " commands already, "
+                            + own
+                            + " of them yours; nothing was done.",
+                    "Wait for one, or stop one under All commands.");
+        }
+        runs.removeIf(asked ->
+                asked.isOf(person)
+                        && asked.state() == CommandRun.State.UNCONFIRMED
+                        && asked.offer().equals(invocation.offer())); // it has its answer
+        makeRoom(person);
+        CommandRun run = new CommandRun(person, invocation);
+        runs.add(run);
+        run.start(work);
+        Thread.startVirtualThread(() -> watch(run, longest));
+        return run;
+    }
+
+    private void makeRoom(Caller person) {
+        int own = of(person).size();
+        long chars = runs.stream().mapToLong(CommandRun::chars).sum();
+        for (CommandRun old : List.copyOf(runs)) {
+            if (old.state() != CommandRun.State.RUNNING
+                    && (chars > MOST_CHARS
+                            || runs.size() >= MOST_KEPT
+                            || (old.isOf(person) && own >= MOST_KEPT_EACH))) {
+                runs.remove(old);
+                chars -= old.chars();
+                own -= old.isOf(person) ? 1 : 0;
+            }
+        }
+    }
+
+    private void watch(CommandRun run, Duration longest) {
+        for (Duration time = longest; run.await(time) == CommandRun.State.RUNNING; time = QUICK) {
+            run.stop();
+        }
+        String id = run.id(); // the timer must not keep a run that has made room
+        CompletableFuture.delayedExecutor(KEPT.toSeconds(), TimeUnit.SECONDS)
+                .execute(() -> forget(id));
+    }
+
+    private synchronized void forget(String id) {
+        runs.removeIf(run -> run.id().equals(id));
+    }
+
+    /** A person's runs, the newest first. */
+    public synchronized List<CommandRun> of(Caller person) {
+        return runs.reversed().stream().filter(run -> run.isOf(person)).toList();
+    }
+
+    /** The run that the field {@code run} names, if it is the visitor's own and still kept. */
+    public Optional<CommandRun> named(ConsoleRequest visit) {
+        return of(visit.person().caller()).stream()
+                .filter(run -> run.id().equals(visit.field("run")))
+                .findFirst();
+    }
+
+    @PreDestroy
+    synchronized void stopAll() {
+        runs.forEach(CommandRun::stop);
+    }
+}

@@ -1,0 +1,53 @@
+package io.holdfast.node.console;
+
+import io.holdfast.standard.Permission;
+import io.holdfast.standard.Rights;
+import java.util.List;
+
+/** The pages of the console, as its menu lists them. */
+public final class ConsoleMenu {
+    /**
+     * One page.
+     *
+     * @param heading stands above it, where a new part of the menu begins; else empty
+     */
+    public record Item(String heading, String path, String icon, String name) {
+        /** Whether a path is this page's, or below it. */
+        public boolean has(String other) {
+            return other.equals(path) || other.startsWith(path + "/");
+        }
+    }
+
+    /** From top to bottom. */
+    public static final List<Item> ITEMS =
+            List.of(
+                    new Item("", "/", "overview", "Overview"),
+                    new Item("", "/jobs", "jobs", "Jobs"),
+                    new Item("", "/clients", "client", "Clients"),
+                    new Item("Recover", "/restore", "restore", "Restore"),
+                    new Item("", "/dr", "dr", "Disaster recovery"),
+                    new Item("Set up", "/start", "plus", "First steps"),
+                    new Item("", "/policies", "policy", "Policies"),
+                    new Item("", "/replication", "replication", "Replication table"),
+                    new Item("", "/access", "user", "Access"),
+                    new Item("", "/approvals", "check", "Approvals"),
+                    new Item("", "/keys", "seal", "Keys"),
+                    new Item("", "/settings", "gear", "Settings"),
+                    new Item("Look into", "/storage", "chart", "Storage"),
+                    new Item("", "/catalogs", "folder", "Catalogs"),
+                    new Item("", "/cluster", "group", "Cluster"),
+                    new Item("", "/alerts", "mail", "Alerts"),
+                    new Item("", "/audit", "clock", "Audit log"),
+                    new Item("", "/do", "play", "All commands"));
+
+    private ConsoleMenu() {}
+
+    /** Without those that would refuse this person. */
+    public static List<Item> of(Rights rights) {
+        return ITEMS.stream()
+                .filter(item ->
+                        rights.may(Permission.AUDIT)
+                                || !(item.has("/audit") || item.has("/access")))
+                .toList();
+    }
+}

@@ -1,0 +1,89 @@
+package io.holdfast.node.console;
+
+import io.holdfast.standard.Letters;
+import io.holdfast.web.page.PageController;
+import io.holdfast.web.page.PageLinks;
+import io.holdfast.web.page.PublicRoute;
+import io.holdfast.web.page.StaticAssets;
+import io.micronaut.http.HttpResponse;
+import io.micronaut.http.MediaType;
+import io.micronaut.http.annotation.Get;
+import io.micronaut.http.sse.Event;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
+import reactor.core.publisher.Flux;
+
+/** Serves what the layout around every page requests. */
+@PageController
+class LayoutController {
+    /** Then the browser connects again, and shows its session again. */
+    private static final Duration STREAM = Duration.ofMinutes(2);
+
+    private static final int FOUND = 8;
+
+    private final ChangeNotifier changes;
+
+    LayoutController(ChangeNotifier changes) {
+        this.changes = changes;
+    }
+
+    /** Open, for a stream cannot be sent to another page: it ends instead. */
+    @PublicRoute
+    @Get(value = "/events", produces = MediaType.TEXT_EVENT_STREAM)
+    HttpResponse<Flux<Event<String>>> events(ConsoleRequest visit) {
+        Flux<Event<String>> events =
+                visit.isSignedIn()
+                        ? changes.stream()
+                                .startWith("open")
+                                .onBackpressureLatest()
+                                .take(STREAM)
+                                .map(Event::of)
+                        : Flux.empty();
+        return HttpResponse.ok(events).contentType(MediaType.TEXT_EVENT_STREAM_TYPE);
+    }
+
+    /** The frame alone, for pages that have nothing else that is live. */
+    @Get("/frame")
+    HttpResponse<?> frame(ConsoleRequest visit) {
+        return visit.page("kit/frame", "");
+    }
+
+    @Get("/palette")
+    HttpResponse<?> palette(ConsoleRequest visit) {
+        String typed = visit.field("q").strip();
+        String word = Letters.lower(typed);
+        List<ConsoleMenu.Item> found =
+                Stream.concat(
+                                ConsoleMenu.of(visit.rights()).stream(),
+                                visit.status().clients().stream()
+                                        .map(c ->
+                                                new ConsoleMenu.Item(
+                                                        "",
+                                                        PageLinks.client(c.name()),
+                                                        "client",
+                                                        c.name())))
+                        .filter(item -> Letters.lower(item.name()).contains(word))
+                        .limit(FOUND)
+                        .collect(Collectors.toCollection(ArrayList::new));
+        if (word.matches("[0-9a-f-]{36}")) {
+            found.add(new ConsoleMenu.Item("", "/jobs/" + word, "jobs", "Job " + word));
+        } else if (!word.isEmpty()) {
+            found.add(
+                    new ConsoleMenu.Item(
+                            "",
+                            PageLinks.to("/restore", "q", typed),
+                            "file",
+                            "Files called " + typed));
+        }
+        return visit.page("kit/palette", found);
+    }
+
+    @PublicRoute
+    @Get("/assets/{+name}")
+    HttpResponse<?> asset(String name) {
+        return StaticAssets.answer(name);
+    }
+}

@@ -1,0 +1,93 @@
+package io.holdfast.node.console;
+
+import io.holdfast.node.api.StandingView;
+import io.holdfast.web.model.SiteStatusSummary;
+import io.holdfast.web.page.PageFormat;
+import java.util.Optional;
+
+/**
+ * The site status on top of every page: a badge, and in a disaster the amber bar. Pure.
+ *
+ * @param tone of the badge: {@code good}, {@code warn}, {@code bad} or {@code live}
+ */
+public record SiteStatusBanner(String tone, String badge, Optional<Bar> bar) {
+    /** A backup that is on its way to the other site for no longer than this is as on every day. */
+    private static final double USUAL_SECONDS = 300;
+
+    /**
+     * The amber bar. It is read aloud when it changes, so nothing in it counts seconds.
+     *
+     * @param lead its first words, in bold
+     * @param link the words of its link
+     * @param path where that leads
+     */
+    public record Bar(String lead, String text, String link, String path) {}
+
+    /** @param secondsAtRisk the age of the oldest change that is at one site only */
+    public static SiteStatusBanner of(SiteStatusSummary sites, double secondsAtRisk) {
+        Optional<Bar> bar = bar(sites);
+        return switch (sites.phase()) {
+            case MOVING -> new SiteStatusBanner("live", "moving", bar);
+            case ACTIVE_SILENT ->
+                    new SiteStatusBanner(
+                            "bad", "no contact for " + sites.silence(sites.active()), bar);
+            case WAITS, NO_LEADER -> new SiteStatusBanner("bad", "no backups start", bar);
+            case ONE_SITE -> new SiteStatusBanner("warn", "one site only", bar);
+            case ALONE -> new SiteStatusBanner("warn", "one site left", bar);
+            case RETURNING, CATCHING_UP -> new SiteStatusBanner("warn", "not level yet", bar);
+            case UNSIGNED -> new SiteStatusBanner("warn", "report to sign", bar);
+            case LEVEL ->
+                    new SiteStatusBanner(
+                            secondsAtRisk > USUAL_SECONDS ? "warn" : "good",
+                            PageFormat.span(secondsAtRisk) + " at risk",
+                            bar);
+        };
+    }
+
+    private static Optional<Bar> bar(SiteStatusSummary sites) {
+        if (sites.isTimeToTakeOver() && sites.phase() != SiteStatusSummary.Phase.MOVING) {
+            return Optional.of(
+                    new Bar(
+                            SiteStatusSummary.title(sites.there()) + " does not answer.",
+                            "Perhaps nobody is backed up. These pages show what was known before.",
+                            "To the takeover",
+                            "/takeover"));
+        }
+        if (!sites.atDr()) {
+            return Optional.empty();
+        }
+        StandingView view = sites.view();
+        StandingView.Change change = view.change();
+        String clients =
+                "Backups go on for "
+                        + PageFormat.count(view.backedUp(), "client")
+                        + (view.waiting() == 0
+                                ? "."
+                                : ", and wait for " + PageFormat.count(view.waiting()) + ".");
+        String text =
+                switch (sites.phase()) {
+                    case MOVING -> "The active site is being changed.";
+                    case ACTIVE_SILENT -> "DR does not answer here.";
+                    case WAITS, NO_LEADER -> "DR gives no orders at the moment.";
+                    case ONE_SITE, ALONE ->
+                            "Local is " + sites.is(sites.passive()) + ". " + clients;
+                    case RETURNING -> "Local is back, and hands over what only it had.";
+                    case UNSIGNED -> "Local is back, with changes that somebody has to look at.";
+                    case CATCHING_UP -> "Local answers, and is catching up.";
+                    case LEVEL ->
+                            !sites.tookOver()
+                                    ? "Moved on purpose. " + clients
+                                    : view.backupsAtRisk() == 0
+                                            ? "Local is back and has caught up."
+                                            : "Local is back. Backups are still on their way to it.";
+                };
+        return Optional.of(
+                new Bar(
+                        change == null
+                                ? "DR mode."
+                                : "DR mode since " + PageFormat.date(change.at()) + ".",
+                        text,
+                        sites.phase() == SiteStatusSummary.Phase.LEVEL ? "Go home" : "The way home",
+                        "/dr"));
+    }
+}

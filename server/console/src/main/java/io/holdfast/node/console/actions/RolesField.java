@@ -1,0 +1,54 @@
+package io.holdfast.node.console.actions;
+
+import io.holdfast.standard.Rights.Role;
+import java.util.List;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
+
+/** The field for a person's roles: a box to tick for each, and a line for those with a scope. Pure. */
+public record RolesField(List<String> held) {
+    /** Of a field's value, or of all that its boxes and its line have sent. */
+    public static RolesField of(List<String> values) {
+        return new RolesField(
+                values.stream()
+                        .flatMap(value -> Stream.of(value.split("[,\\r\\n]")))
+                        .map(String::strip)
+                        .filter(one -> !one.isEmpty())
+                        .toList());
+    }
+
+    /** As a command takes them. */
+    String text() {
+        return String.join(",", held);
+    }
+
+    /** Whether its box is ticked. */
+    public boolean has(Role role) {
+        return held.contains(role.word());
+    }
+
+    /** All that has no box. */
+    public String scoped() {
+        return held.stream()
+                .filter(one -> Stream.of(Role.values()).noneMatch(role -> role.word().equals(one)))
+                .collect(Collectors.joining(","));
+    }
+
+    /** What stands beside a box. */
+    public static String label(Role role) {
+        return Character.toUpperCase(role.title().charAt(0)) + role.title().substring(1);
+    }
+
+    /** What stands below it. */
+    public static String about(Role role) {
+        return switch (role) {
+            case VIEWER -> "Looks, and changes nothing.";
+            case RESTORE_OPERATOR -> "Finds files and gets them back.";
+            case BACKUP_OPERATOR -> "Starts backups; looks after clients, schedules and policies.";
+            case DR_OPERATOR -> "Takes over, restores, and finds the way home.";
+            case SECURITY_OFFICER -> "Reads the audit log, approves and revokes; reads no file.";
+            case ADMINISTRATOR -> "May do everything.";
+            case DATA_OWNER -> "Uses the portal, and not this console. Goes with no other role.";
+        };
+    }
+}

@@ -1,0 +1,66 @@
+package io.holdfast.node.console.approvals;
+
+import io.holdfast.node.api.ApiException;
+import io.holdfast.node.api.ApprovalApi;
+import io.holdfast.node.api.Level;
+import io.holdfast.node.api.Saved;
+import java.util.UUID;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The model of the page of one approval request. Pure.
+ *
+ * @param error why a yes or a no was not taken
+ */
+public record ApprovalRequestPage(ApprovalApi.Request request, @Nullable ApiException error) {
+    static ApprovalRequestPage of(
+            ApprovalApi.Approvals all, UUID id, @Nullable ApiException error) {
+        return new ApprovalRequestPage(
+                all.requests().stream()
+                        .filter(r -> r.id().equals(id))
+                        .findFirst()
+                        .orElseThrow(() ->
+                                error != null
+                                        ? error
+                                        : new ApiException(
+                                                ApiException.Kind.NOT_FOUND,
+                                                "There is no request " + id + " for you.",
+                                                "Older ones are in the audit log.")),
+                error);
+    }
+
+    static String toast(Saved<ApprovalApi.Request> saved) {
+        String what =
+                switch (saved.result().state()) {
+                    case WAITING -> "Signed; it needs one more person";
+                    case DONE -> "Approved and carried out";
+                    case REJECTED, LAPSED -> "Ended; nothing of it was done";
+                };
+        return what + (saved.level() == Level.PROTECTED ? "" : " (saved at one site only)");
+    }
+
+    /** Whether it can still be decided. */
+    public boolean waits() {
+        return request.state() == ApprovalApi.State.WAITING;
+    }
+
+    /** Where a request stands, in a word or two. */
+    public static String state(ApprovalApi.Request request) {
+        return switch (request.state()) {
+            case WAITING -> request.signed().size() + " of 2 signatures";
+            case DONE -> "carried out";
+            case REJECTED -> "rejected";
+            case LAPSED -> "lapsed";
+        };
+    }
+
+    /** The tone of that word. */
+    public static String tone(ApprovalApi.Request request) {
+        return switch (request.state()) {
+            case WAITING -> "warn";
+            case DONE -> "good";
+            case REJECTED -> "bad";
+            case LAPSED -> "";
+        };
+    }
+}

@@ -1,0 +1,55 @@
+package io.holdfast.node.console.backups;
+
+import io.holdfast.node.console.ConsoleRequest;
+import io.holdfast.web.page.PageLinks;
+import java.util.Map;
+import java.util.TreeMap;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
+
+/** The filters of a list, all kept in its URL. Pure. */
+public record ListFilters(String path, Map<String, String> fields) {
+    /** Copies the map. */
+    public ListFilters {
+        fields = Map.copyOf(fields);
+    }
+
+    static ListFilters of(ConsoleRequest visit, String path, String... names) {
+        return new ListFilters(
+                path, Stream.of(names).collect(Collectors.toMap(name -> name, visit::field)));
+    }
+
+    /** Empty when it is not given. */
+    public String text(String name) {
+        return fields.getOrDefault(name, "");
+    }
+
+    @Nullable String given(String name) {
+        return text(name).isBlank() ? null : text(name);
+    }
+
+    /** {@code otherwise} when it is no number from 0 to {@code most}. */
+    public long number(String name, long otherwise, long most) {
+        return text(name).matches("\\d{1,18}") && Long.parseLong(text(name)) <= most
+                ? Long.parseLong(text(name))
+                : otherwise;
+    }
+
+    /** How many rows are passed over. */
+    public int skip() {
+        return (int) number("skip", 0, 1_000_000);
+    }
+
+    /** The address with one filter changed; the list begins anew then. */
+    public String with(String name, Object value) {
+        Map<String, Object> next = new TreeMap<>(fields);
+        next.remove("skip");
+        next.put(name, value);
+        return PageLinks.to(
+                path,
+                next.entrySet().stream()
+                        .flatMap(e -> Stream.of(e.getKey(), e.getValue()))
+                        .toArray());
+    }
+}

@@ -1,0 +1,239 @@
+package io.holdfast.node.console.dr;
+
+import io.holdfast.node.api.IdentifierView;
+import io.holdfast.node.api.LossLedgerView;
+import io.holdfast.node.api.Moment;
+import io.holdfast.node.api.MoveView;
+import io.holdfast.node.api.NodeApi;
+import io.holdfast.node.api.OutlookView;
+import io.holdfast.node.api.StandingView;
+import io.holdfast.node.api.StatusView;
+import io.holdfast.node.api.StepView;
+import io.holdfast.web.model.SiteStatusSummary;
+import io.holdfast.web.page.PageFormat;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Optional;
+import java.util.function.Function;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
+
+/** The checklists before and during a change of the active site. */
+public final class FailoverChecklists {
+    private static final int NAMED = 6;
+
+    private FailoverChecklists() {}
+
+    /** What a takeover by the passive site would meet now. */
+    static List<ChecklistItem> ahead(
+            SiteStatusSummary sites,
+            OutlookView outlook,
+            List<StatusView.Store> stores,
+            List<StatusView.CatalogState> catalogs,
+            List<StatusView.Need> needs) {
+        String to = SiteStatusSummary.name(sites.passive());
+        List<ChecklistItem> checks = new ArrayList<>();
+        checks.add(
+                needs.stream()
+                        .filter(n ->
+                                n.kind().equals("damage")
+                                        && n.subject().endsWith(" " + sites.passive().site()))
+                        .findFirst()
+                        .map(n ->
+                                new ChecklistItem(
+                                        "bad",
+                                        "The store at " + to + " is not whole",
+                                        "",
+                                        n.what(),
+                                        "/storage"))
+                        .orElseGet(() ->
+                                restores(sites.passive(), outlook.unmapped(), stores, catalogs)));
+        List<String> silent =
+                sites.passive().nodes().stream()
+                        .filter(n -> n.role() == null)
+                        .map(StandingView.Node::id)
+                        .toList();
+        if (!silent.isEmpty()) {
+            checks.add(
+                    new ChecklistItem(
+                            2 * silent.size() > sites.passive().nodes().size() ? "bad" : "warn",
+                            "Nodes at " + to + " do not answer",
+                            silent.size() + " of " + sites.passive().nodes().size(),
+                            some(silent),
+                            "/cluster"));
+        }
+        if (outlook.goOn() > 0 && checks.stream().noneMatch(c -> c.tone().equals("bad"))) {
+            checks.add(
+                    new ChecklistItem(
+                            "good",
+                            "Backups go on at " + to,
+                            PageFormat.count(outlook.goOn(), "client"),
+                            "",
+                            "/clients"));
+        }
+        if (!outlook.criticalWaiting().isEmpty()) {
+            checks.add(
+                    new ChecklistItem(
+                            "warn",
+                            "Critical, but without an address at DR",
+                            PageFormat.count(outlook.criticalWaiting().size(), "client"),
+                            some(outlook.criticalWaiting()),
+                            "/clients?show=critical"));
+        }
+        if (outlook.othersWaiting() > 0) {
+            checks.add(
+                    new ChecklistItem(
+                            "wait",
+                            "Backups wait for local",
+                            PageFormat.count(outlook.othersWaiting(), "client"),
+                            "",
+                            "/clients"));
+        }
+        checks.add(loss(sites, outlook.atRisk()));
+        return checks;
+    }
+
+    private static ChecklistItem restores(
+            StandingView.Side side,
+            List<IdentifierView> unmapped,
+            List<StatusView.Store> stores,
+            List<StatusView.CatalogState> catalogs) {
+        String to = SiteStatusSummary.name(side);
+        if (!unmapped.isEmpty()) {
+            return new ChecklistItem(
+                    "bad",
+                    "The Replication table has no address at " + to + " for everything",
+                    PageFormat.count(unmapped.size()) + " missing",
+                    some(unmapped.stream().map(IdentifierView::logical).toList()),
+                    "/replication");
+        }
+        List<String> dead =
+                Stream.concat(
+                                stores.stream()
+                                        .filter(s -> s.site().equals(side.site()) && !s.reachable())
+                                        .map(s -> "storage " + s.endpoint()),
+                                catalogs.stream()
+                                        .filter(c -> c.site().equals(side.site()) && !c.reachable())
+                                        .map(c -> "catalog " + c.endpoint()))
+                        .toList();
+        return dead.isEmpty()
+                ? new ChecklistItem(
+                        "good",
+                        "What has reached " + to + " can be restored there",
+                        "",
+                        "",
+                        "/storage")
+                : new ChecklistItem(
+                        "bad",
+                        "Restores and backups at " + to + " would fail",
+                        "",
+                        "No answer from " + some(dead),
+                        "/storage");
+    }
+
+    /** Of a site that is silent nobody can say that nothing is lost. */
+    private static ChecklistItem loss(SiteStatusSummary sites, List<LossLedgerView.Entry> atRisk) {
+        String count = atRisk.isEmpty() ? "" : PageFormat.count(atRisk.size(), "job");
+        String whose = some(atRisk.stream().map(LossLedgerView.Entry::clientName).toList());
+        Moment since = sites.active().silentSince();
+        if (since != null) {
+            String after =
+                    sites.active().heard() && sites.inSync()
+                            ? "after " + PageFormat.exact(since)
+                            : "since both sites were last level";
+            return new ChecklistItem(
+                    "warn",
+                    "May be lost: what " + SiteStatusSummary.name(sites.active()) + " did " + after,
+                    count,
+                    (atRisk.isEmpty()
+                                    ? "No backup is known to be missing."
+                                    : "Not whole here: " + whose + ".")
+                            + " What is lost comes back with that site, if its disks survive.");
+        }
+        if (sites.linked() && sites.inSync()) {
+            return atRisk.isEmpty()
+                    ? new ChecklistItem("good", "Nothing would be lost", "", "")
+                    : new ChecklistItem(
+                            "warn", "Running, or not at both sites", count, whose, "/jobs");
+        }
+        return new ChecklistItem(
+                "warn",
+                "What has not reached "
+                        + SiteStatusSummary.name(sites.passive())
+                        + " would be lost",
+                count,
+                whose,
+                "/jobs");
+    }
+
+    /** The steps of a move: from its answer, or else as far as the node says that it has come. */
+    static <T> List<ChecklistItem> steps(
+            Optional<BackgroundTask.Run<T>> move,
+            Function<T, List<StepView>> ofAnswer,
+            NodeApi api) {
+        if (move.isEmpty()) {
+            return List.of();
+        }
+        T answer = move.get().result();
+        if (answer != null) {
+            return ofAnswer.apply(answer).stream().map(FailoverChecklists::step).toList();
+        }
+        if (!move.get().running()) {
+            return List.of();
+        }
+        Optional<MoveView> soFar = AnswerOrError.of(() -> api.move(move.get().id())).known();
+        return Stream.concat(
+                        soFar.stream()
+                                .flatMap(m -> m.steps().stream())
+                                .map(FailoverChecklists::step),
+                        Stream.of(
+                                soFar.filter(m -> !m.doing().isEmpty())
+                                        .map(m ->
+                                                new ChecklistItem(
+                                                        "now",
+                                                        "The node " + m.doing(),
+                                                        millis(m.doingMillis()),
+                                                        ""))
+                                        .orElse(
+                                                new ChecklistItem(
+                                                        "now", "The node is at work", "", ""))))
+                .toList();
+    }
+
+    private static ChecklistItem step(StepView step) {
+        String text =
+                switch (step.name()) {
+                    case "pre-flight" -> "Look for the other site once more";
+                    case "seal" -> "Close the old epoch";
+                    case "promises" -> "Get the promises of the nodes";
+                    case "lease" -> "Let the old leader's time run out";
+                    case "read tails" -> "Read what has reached this site";
+                    case "open lineage" -> "Open the record for writing";
+                    case "epoch change" -> "Change the active site";
+                    case "rewrite map" -> "Use the addresses of this site";
+                    case "drain" -> "Let running jobs end: " + step.detail();
+                    case "checkpoint" -> "Interrupt the rest: " + step.detail();
+                    case "barrier" -> "Wait until the other site has everything";
+                    case "activate" -> "See it take up its work";
+                    case "abort" -> "Take the move back";
+                    default -> step.name();
+                };
+        return new ChecklistItem("good", text, millis(step.millis()), "");
+    }
+
+    /** {@code 7 ms}, {@code 1.8 s}; a dash for what never happened. */
+    public static String millis(@Nullable Long millis) {
+        return millis == null
+                ? "–"
+                : millis < 1000 ? millis + " ms" : PageFormat.span(millis / 1000.0);
+    }
+
+    /** The first few names, each once, and how many more there are. */
+    public static String some(List<String> names) {
+        List<String> all = names.stream().distinct().toList();
+        return String.join(", ", all.stream().limit(NAMED).toList())
+                + (all.size() > NAMED
+                        ? " and " + PageFormat.count(all.size() - NAMED) + " more"
+                        : "");
+    }
+}

@@ -1,0 +1,146 @@
+package io.holdfast.node.console.restore;
+
+import io.holdfast.node.api.ApiException;
+import io.holdfast.node.api.CatalogApi;
+import io.holdfast.node.api.EntryView;
+import io.holdfast.node.api.FindApi;
+import io.holdfast.node.api.FoundView;
+import io.holdfast.node.api.PieceView;
+import io.holdfast.node.api.Requests;
+import io.holdfast.node.console.ConsoleRequest;
+import io.holdfast.standard.ClientResource;
+import io.holdfast.standard.TimeParser;
+import io.holdfast.web.model.BackupChoices;
+import io.holdfast.web.model.RestoreJobStep;
+import io.holdfast.web.model.RestoreSelection;
+import java.io.IOException;
+import java.time.Instant;
+import java.time.ZoneId;
+import java.time.temporal.ChronoUnit;
+import java.util.List;
+import java.util.Set;
+import org.jspecify.annotations.Nullable;
+
+/** Fetches the data for the first two restore steps. A silent agent or catalog becomes a part of the page. For one request. */
+record BackupBrowser(ConsoleRequest visit, RestorableClients clients, GrantCache grants) {
+
+    FindStep find() {
+        String pattern = visit.field("q").strip();
+        String client = visit.field("client").strip();
+        try {
+            return new FindStep(
+                    clients,
+                    pattern,
+                    client,
+                    pattern.isEmpty()
+                            ? null
+                            : visit.api()
+                                    .find(
+                                            new FindApi.Search(
+                                                    pattern,
+                                                    false,
+                                                    client.isEmpty() ? null : client,
+                                                    null,
+                                                    RestoreJobStep.ROWS)),
+                    null);
+        } catch (ApiException e) {
+            return new FindStep(clients, pattern, client, null, e);
+        }
+    }
+
+    /** The newest good backup of the client that is named, until the day that is. */
+    PieceView newest() {
+        String client = visit.field("client").strip();
+        String day = visit.field("day");
+        return BackupChoices.best(backups(listed(client, day.isEmpty() ? null : endOf(day))))
+                .orElseThrow(() ->
+                        new ApiException(
+                                ApiException.Kind.NOT_FOUND,
+                                "No catalog that answers lists a backup of "
+                                        + client
+                                        + (day.isEmpty() ? "." : " until " + day + "."),
+                                "Its page under Clients says how its backups stand."));
+    }
+
+    private static long endOf(String day) {
+        return ChronoUnit.MICROS.between(
+                Instant.EPOCH, TimeParser.parse(day, Instant.now(), ZoneId.systemDefault()).last());
+    }
+
+    private CatalogApi.PieceList listed(String client, @Nullable Long until) {
+        return visit.api()
+                .listPieces(new Requests.PieceFilter(client, RestoreJobStep.ROWS, true, until));
+    }
+
+    private static List<PieceView> backups(CatalogApi.PieceList listed) {
+        return listed.pieces().stream()
+                .filter(piece -> !Set.of("EXPIRED", "LOST").contains(piece.state()))
+                .toList();
+    }
+
+    BrowseStep browse(PieceView piece) throws IOException {
+        String path = visit.field("path").startsWith("/") ? visit.field("path") : piece.root();
+        String via = visit.field("via").strip();
+        List<EntryView> entries = List.of();
+        ApiException error = null;
+        try {
+            entries = list(piece, path, via);
+        } catch (ApiException e) {
+            error = e;
+        }
+        boolean answers =
+                via.isEmpty() && (error == null || error.kind() == ApiException.Kind.NOT_FOUND);
+        CatalogApi.PieceList listed = listed(piece.client().toString(), null);
+        List<PieceView> backups = backups(listed);
+        if (backups.stream().noneMatch(other -> other.piece().equals(piece.piece()))) {
+            backups = backups(listed(piece.client().toString(), piece.backupTime().micros()));
+        }
+        int skip = Math.clamp(RestorePages.number(visit, "skip"), 0, entries.size());
+        return new BrowseStep(
+                clients,
+                piece,
+                path,
+                via,
+                entries,
+                skip,
+                backups,
+                listed.silent(),
+                answers ? history(piece, path) : null,
+                error);
+    }
+
+    private List<EntryView> list(PieceView piece, String path, String via) throws IOException {
+        if (!ClientResource.isIn(path, piece.root())) {
+            throw new ApiException(
+                    ApiException.Kind.NOT_FOUND,
+                    "This backup is of " + piece.root() + " alone.",
+                    "Choose another backup.");
+        }
+        Requests.Listing listing =
+                new Requests.Listing(
+                        piece.piece(),
+                        RestoreSelection.below(piece.root(), path),
+                        false,
+                        via.isEmpty() ? null : via,
+                        via.isEmpty() ? null : grants.get(visit, piece, via));
+        return visit.api().ls(listing); // never kept: some dozen large folders would fill the heap
+    }
+
+    private FoundView history(PieceView piece, String path) {
+        try {
+            return visit.api()
+                    .find(new FindApi.Search(path, true, piece.client().toString(), null, 1));
+        } catch (ApiException e) {
+            return new FoundView(
+                    List.of(),
+                    0,
+                    0,
+                    0,
+                    List.of(
+                            new FoundView.Gap(
+                                    piece.clientName(),
+                                    FoundView.Cause.LEFT_OUT,
+                                    "Versions are unknown. " + e.getMessage())));
+        }
+    }
+}

@@ -1,0 +1,79 @@
+package io.holdfast.node.console.restore;
+
+import io.holdfast.node.api.ApiException;
+import io.holdfast.node.api.PieceView;
+import io.holdfast.node.api.ResourceView;
+import io.holdfast.node.console.ConsoleRequest;
+import io.holdfast.standard.ClientResource;
+import io.holdfast.standard.Permission;
+import io.holdfast.standard.Resource;
+import io.holdfast.standard.Rights;
+import io.holdfast.standard.Site;
+import java.time.Duration;
+import java.util.Comparator;
+import java.util.List;
+
+/**
+ * The clients that a person may restore.
+ *
+ * @param atDr whether DR is the active site
+ */
+public record RestorableClients(List<ResourceView> all, boolean atDr) {
+    /** Others can be typed. */
+    private static final int MOST_OFFERED = 200;
+
+    /** @throws ApiException when the person may restore none at all */
+    static RestorableClients of(ConsoleRequest visit) {
+        Rights rights = visit.rights();
+        if (!rights.maySomewhere(Permission.RESTORE)) {
+            throw ApiException.forbidden(
+                    "Your role does not let you " + Permission.RESTORE.deed() + ".",
+                    "Ask an administrator for the role restore operator.");
+        }
+        List<ResourceView> all =
+                visit.recent(
+                                "clients to restore",
+                                Duration.ofSeconds(5),
+                                api ->
+                                        api.resources(Resource.Type.CLIENT.word()).stream()
+                                                .filter(client ->
+                                                        rights.may(
+                                                                Permission.RESTORE,
+                                                                client.toResource()))
+                                                .sorted(Comparator.comparing(ResourceView::name))
+                                                .toList())
+                        .value();
+        return new RestorableClients(all, visit.status().activeSite().equals(Site.DR.word()));
+    }
+
+    /** The names of the first so many. */
+    public List<String> names(int most) {
+        return all.stream().map(ResourceView::name).limit(most).toList();
+    }
+
+    /** The names that a field suggests. */
+    public List<String> offered() {
+        return names(MOST_OFFERED);
+    }
+
+    /** The same of those that could receive another client's backup now. */
+    public List<String> offeredFor(PieceView piece) {
+        return all.stream()
+                .filter(client -> hasAgent(client) && !client.id().equals(piece.client()))
+                .map(ResourceView::name)
+                .limit(MOST_OFFERED)
+                .toList();
+    }
+
+    /** Whether the backup's own client has an agent at the active site. */
+    public boolean canTakeBack(PieceView piece) {
+        return all.stream()
+                .anyMatch(client -> client.id().equals(piece.client()) && hasAgent(client));
+    }
+
+    private boolean hasAgent(ResourceView client) {
+        return !atDr
+                || client.info().containsKey("drAddress")
+                || ClientResource.of(client.toResource()).isAtNeitherSite();
+    }
+}

@@ -1,0 +1,230 @@
+package io.holdfast.node.console.setup;
+
+import io.holdfast.node.api.ClientView;
+import io.holdfast.node.api.ResourceView;
+import io.holdfast.standard.GroupResource;
+import io.holdfast.standard.PolicyResource;
+import io.holdfast.standard.Retention;
+import io.holdfast.standard.ScheduleResource;
+import io.holdfast.web.page.PageFormat;
+import java.time.DayOfWeek;
+import java.time.Duration;
+import java.time.LocalTime;
+import java.time.format.TextStyle;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Locale;
+import java.util.Map;
+import java.util.Objects;
+import java.util.UUID;
+import java.util.function.Function;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
+import java.util.stream.Collectors;
+
+/** Readable summaries of policies, groups and schedules. Pure; one pass over the clients. */
+public record PolicySummaries(List<Policy> policies, List<Group> groups, List<Schedule> schedules) {
+    private static final Pattern SIMPLE =
+            Pattern.compile("(\\d+) (\\d+|\\*|\\*/(?:2|3|4|6|8|12)) \\* \\* (\\*|[0-7])");
+
+    /** Whether the targets of a policy are met, with a colour and the reason. */
+    public record Verdict(String tone, String word, String why) {}
+
+    /** One policy. */
+    public record Policy(
+            String name, String backsUp, String goodAt, String keeps, long clients, Verdict met) {}
+
+    /** One group. */
+    public record Group(GroupResource is, long clients) {}
+
+    /** One schedule, with how many groups have it. */
+    public record Schedule(String name, String when, String level, long groups) {}
+
+    /**
+     * Reads them.
+     *
+     * @param resources those of a type
+     * @param backups how each client stands; one that is missing is not known
+     */
+    static PolicySummaries of(
+            Function<String, List<ResourceView>> resources, List<ClientView> backups) {
+        Map<UUID, ClientView> standing =
+                backups.stream().collect(Collectors.toMap(ClientView::id, c -> c));
+        Map<String, List<ResourceView>> members =
+                resources.apply("client").stream()
+                        .filter(c -> !"true".equals(c.info().get("retired")))
+                        .collect(Collectors.groupingBy(c -> c.info().getOrDefault("group", "")));
+        List<GroupResource> groups =
+                resources.apply("group").stream()
+                        .map(r -> GroupResource.of(r.toResource()))
+                        .toList();
+        List<Schedule> schedules =
+                resources.apply("schedule").stream()
+                        .map(r -> ScheduleResource.of(r.toResource()))
+                        .map(s ->
+                                new Schedule(
+                                        s.name(),
+                                        when(s),
+                                        s.level(),
+                                        groups.stream()
+                                                .filter(g -> g.schedule().equals(s.name()))
+                                                .count()))
+                        .toList();
+        List<Policy> policies = new ArrayList<>();
+        for (ResourceView view : resources.apply("policy")) {
+            PolicyResource policy = PolicyResource.of(view.toResource());
+            List<GroupResource> own =
+                    groups.stream().filter(g -> g.policy().equals(policy.name())).toList();
+            List<ResourceView> clients =
+                    own.stream()
+                            .flatMap(g -> members.getOrDefault(g.name(), List.of()).stream())
+                            .toList();
+            List<String> times =
+                    schedules.stream()
+                            .filter(s -> own.stream().anyMatch(g -> g.schedule().equals(s.name())))
+                            .map(Schedule::when)
+                            .toList();
+            policies.add(
+                    new Policy(
+                            policy.name(),
+                            backsUp(policy, times),
+                            goodAt(policy.greenAt()),
+                            keeps(policy),
+                            clients.size(),
+                            met(
+                                    policy,
+                                    clients.size(),
+                                    clients.stream()
+                                            .map(c -> standing.get(c.id()))
+                                            .filter(Objects::nonNull)
+                                            .toList())));
+        }
+        return new PolicySummaries(
+                policies,
+                groups.stream()
+                        .map(g -> new Group(g, members.getOrDefault(g.name(), List.of()).size()))
+                        .toList(),
+                schedules);
+    }
+
+    private static String backsUp(PolicyResource policy, List<String> times) {
+        if (times.isEmpty()) {
+            return "no group has it";
+        }
+        return policy.rpo()
+                .map(rpo -> "at least every " + span(rpo))
+                .orElse(times.size() == 1 ? times.getFirst() : "by " + times.size() + " schedules");
+    }
+
+    static Verdict met(PolicyResource policy, int clients, List<ClientView> known) {
+        if (clients == 0 || (policy.rpo().isEmpty() && policy.rto().isEmpty())) {
+            return new Verdict("soft", clients == 0 ? "no clients" : "no target", "");
+        }
+        double slowest = 0;
+        int unmeasured = clients - known.size();
+        for (ClientView client : known) {
+            ClientView.Rpo rpo = client.rpo();
+            ClientView.Rto rto = client.rto();
+            if (rpo != null && (rpo.problem() != null || !rpo.held())) {
+                return new Verdict(
+                        "warn",
+                        "no",
+                        client.name()
+                                + ": "
+                                + Objects.requireNonNullElse(
+                                        rpo.problem(),
+                                        PageFormat.span(rpo.seconds()) + " would be lost now"));
+            }
+            if (rto != null && Boolean.FALSE.equals(rto.held())) {
+                return new Verdict(
+                        "warn",
+                        "no",
+                        client.name() + ": a restore takes longer than " + rto.target());
+            }
+            if (client.lastBackup() == null
+                    || (rto != null && rto.held() == null)
+                    || (rpo == null && policy.rpo().isPresent())) {
+                unmeasured++;
+            }
+            slowest = Math.max(slowest, rpo == null ? 0 : rpo.takes());
+        }
+        return unmeasured > 0
+                ? new Verdict(
+                        "soft",
+                        "not known",
+                        "not measured for " + PageFormat.count(unmeasured, "client"))
+                : new Verdict(
+                        "good", "yes", slowest > 0 ? "slowest: " + PageFormat.span(slowest) : "");
+    }
+
+    /** Words that go on after "good when it is". */
+    public static String goodAt(PolicyResource.GreenAt level) {
+        return switch (level) {
+            case LOCAL -> "at the active site";
+            case DR_LOG -> "known at both sites";
+            case DR_DATA -> "at both sites";
+        };
+    }
+
+    private static String keeps(PolicyResource policy) {
+        return keeps(policy.retention())
+                + policy.retentionDr().map(dr -> "; at DR " + keeps(dr)).orElse("")
+                + (policy.lock().isZero() ? "" : "; locked for " + span(policy.lock()));
+    }
+
+    private static String keeps(Retention retention) {
+        return retention
+                .toString()
+                .replaceFirst("^P[^,]+", retention.keepFor().map(PolicySummaries::span).orElse(""));
+    }
+
+    /** {@code 6 h}, {@code 30 days}. */
+    public static String span(Duration time) {
+        return PageFormat.span((double) time.toSeconds());
+    }
+
+    /** The common ones in words, any other as it is written. */
+    static String when(ScheduleResource schedule) {
+        return begins(schedule)
+                + schedule.window().map(window -> ", spread until " + window.closes()).orElse("");
+    }
+
+    private static String begins(ScheduleResource schedule) {
+        Matcher cron = SIMPLE.matcher(schedule.cron().text());
+        String zone = " " + schedule.zone().getId();
+        if (!cron.matches() || (cron.group(2).startsWith("*") && !cron.group(3).equals("*"))) {
+            return schedule.cron().text() + zone;
+        }
+        if (cron.group(2).startsWith("*")) {
+            return cron.group(2).equals("*")
+                    ? "every hour"
+                    : "every " + cron.group(2).substring(2) + " hours";
+        }
+        String day =
+                cron.group(3).equals("*")
+                        ? "day"
+                        : DayOfWeek.SUNDAY
+                                .plus(Integer.parseInt(cron.group(3)))
+                                .getDisplayName(TextStyle.FULL, Locale.ENGLISH);
+        return "every "
+                + day
+                + " at "
+                + LocalTime.of(Integer.parseInt(cron.group(2)), Integer.parseInt(cron.group(1)))
+                + zone;
+    }
+
+    /** The state in a sentence. */
+    public String title() {
+        List<Policy> missed = policies.stream().filter(p -> p.met().tone().equals("warn")).toList();
+        if (!missed.isEmpty()) {
+            return missed.size() == 1
+                    ? "Policy " + missed.getFirst().name() + " is not met"
+                    : missed.size() + " policies are not met";
+        }
+        return policies.isEmpty()
+                ? "There is no policy to show"
+                : (policies.size() == 1 ? "1 policy covers " : policies.size() + " policies cover ")
+                        + PageFormat.count(
+                                policies.stream().mapToLong(Policy::clients).sum(), "client");
+    }
+}

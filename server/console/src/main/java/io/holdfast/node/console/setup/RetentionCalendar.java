@@ -1,0 +1,91 @@
+package io.holdfast.node.console.setup;
+
+import io.holdfast.chunk.gc.RetentionPlan;
+import io.holdfast.standard.Retention;
+import java.time.DayOfWeek;
+import java.time.LocalDate;
+import java.time.format.DateTimeFormatter;
+import java.util.List;
+import java.util.Locale;
+import java.util.Set;
+import java.util.UUID;
+import java.util.concurrent.TimeUnit;
+import java.util.stream.Collectors;
+
+/**
+ * A calendar of the daily backups that a retention keeps over the last 53 weeks, by the leader's own expiry plan. Pure.
+ *
+ * @param days the oldest first, which is a Monday
+ */
+public record RetentionCalendar(List<Day> days) {
+    private static final DateTimeFormatter DATE =
+            DateTimeFormatter.ofPattern("d MMMM uuuu", Locale.ENGLISH);
+    private static final DateTimeFormatter MONTH =
+            DateTimeFormatter.ofPattern("MMM", Locale.ENGLISH);
+
+    /**
+     * The backup of one day.
+     *
+     * @param stays by the new rule
+     * @param stayed by the present one
+     */
+    public record Day(LocalDate date, boolean stays, boolean stayed) {
+        /** Its class in the stylesheet. */
+        public String look() {
+            return stays ? "f-accent" : stayed ? "f-bad" : "f-none";
+        }
+
+        /** The name of its month, on the first Monday of that; else empty. */
+        public String month() {
+            return date.getDayOfWeek() == DayOfWeek.MONDAY && date.getDayOfMonth() <= 7
+                    ? MONTH.format(date)
+                    : "";
+        }
+    }
+
+    static RetentionCalendar of(Retention present, Retention wanted, LocalDate today) {
+        List<LocalDate> dates =
+                today.with(DayOfWeek.MONDAY).minusWeeks(52).datesUntil(today.plusDays(1)).toList();
+        Set<Long> stayed = kept(present, dates);
+        Set<Long> stays = kept(wanted, dates);
+        return new RetentionCalendar(
+                dates.stream()
+                        .map(d -> new Day(d, stays.contains(micros(d)), stayed.contains(micros(d))))
+                        .toList());
+    }
+
+    private static Set<Long> kept(Retention retention, List<LocalDate> dates) {
+        List<RetentionPlan.Piece> pieces =
+                dates.stream()
+                        .map(d ->
+                                new RetentionPlan.Piece(
+                                        new UUID(0, d.toEpochDay()),
+                                        "",
+                                        micros(d),
+                                        retention,
+                                        false,
+                                        true,
+                                        false))
+                        .toList();
+        return RetentionPlan.of(pieces, micros(dates.getLast()), true).verdicts().stream()
+                .filter(v -> v.action() == RetentionPlan.Action.KEEP)
+                .map(v -> v.piece().timeMicros())
+                .collect(Collectors.toSet());
+    }
+
+    private static long micros(LocalDate date) {
+        return TimeUnit.DAYS.toMicros(date.toEpochDay());
+    }
+
+    /** The same in words. */
+    public String sentence() {
+        List<Day> kept = days.stream().filter(Day::stays).toList();
+        return "Of a year of daily backups it keeps "
+                + (kept.size() == days.size()
+                        ? "all."
+                        : kept.size()
+                                + ", the oldest of "
+                                + DATE.format(kept.getFirst().date())
+                                + ".");
+    }
+}

@@ -1,0 +1,204 @@
+package io.holdfast.node.console.setup;
+
+import io.holdfast.node.api.ApiException;
+import io.holdfast.node.api.ClientView;
+import io.holdfast.node.api.NodeApi;
+import io.holdfast.node.api.ResourceView;
+import io.holdfast.node.api.StatusView;
+import io.holdfast.node.console.ConsoleRequest;
+import io.holdfast.node.console.actions.CommandForm;
+import io.holdfast.node.init.AgentPublicKey;
+import io.holdfast.standard.Permission;
+import io.holdfast.standard.RehearsalResource;
+import io.holdfast.standard.Site;
+import io.holdfast.web.page.PageFormat;
+import io.holdfast.web.page.PageLinks;
+import java.time.Duration;
+import java.util.List;
+import java.util.Optional;
+import java.util.Set;
+import java.util.stream.Stream;
+
+/** The checklist from an empty cluster to its first DR rehearsal. Nothing is ticked by hand: each step is read from the record. */
+public record SetupChecklist(List<Step> steps) {
+    /**
+     * One step.
+     *
+     * @param goal the page's title while this is the next
+     * @param command the words of the command that does it; empty when it cannot be done now
+     * @param link where its button leads
+     */
+    public record Step(
+            String name,
+            String goal,
+            boolean done,
+            String says,
+            String command,
+            String button,
+            String link) {}
+
+    /**
+     * What the steps are read from.
+     *
+     * @param joined names of the clients that have an agent
+     * @param dr the nodes of that site
+     * @param verdict of the newest rehearsal; empty without one
+     */
+    record Facts(
+            List<String> clients,
+            List<String> joined,
+            long backedUp,
+            List<StatusView.Member> dr,
+            int alerts,
+            String verdict) {}
+
+    static SetupChecklist of(ConsoleRequest visit) {
+        if (!visit.rights().may(Permission.VIEW)) {
+            throw ApiException.forbidden(
+                    "The first steps are about the whole cluster, and your rights are for a part of it.",
+                    "See Clients.");
+        }
+        List<ResourceView> clients = CommandForm.resources(visit, "client");
+        List<ResourceView> rehearsals = CommandForm.resources(visit, "rehearsal");
+        List<ClientView> backups =
+                visit.recent("clients", Duration.ofSeconds(5), NodeApi::clients).value();
+        return of(
+                new Facts(
+                        clients.stream().map(ResourceView::name).toList(),
+                        clients.stream()
+                                .filter(c ->
+                                        c.optional().containsKey(AgentPublicKey.field(Site.LOCAL)))
+                                .map(ResourceView::name)
+                                .toList(),
+                        backups.stream().filter(c -> c.lastBackup() != null).count(),
+                        visit.status().members().stream()
+                                .filter(m -> m.site().equals(Site.DR.word()))
+                                .toList(),
+                        CommandForm.resources(visit, "alert").size(),
+                        rehearsals.isEmpty()
+                                ? ""
+                                : RehearsalResource.of(rehearsals.getLast().toResource())
+                                        .verdict()));
+    }
+
+    static SetupChecklist of(Facts facts) {
+        boolean added = !facts.clients().isEmpty();
+        boolean joined = !facts.joined().isEmpty();
+        boolean backedUp = facts.backedUp() > 0;
+        String first =
+                Stream.concat(facts.joined().stream(), facts.clients().stream())
+                        .findFirst()
+                        .orElse("");
+        String page = PageLinks.to("/start/client", "client", first);
+        String ofAll = " of " + PageFormat.count(facts.clients().size(), "client") + ".";
+        Step site = site(facts.dr());
+        return new SetupChecklist(
+                List.of(
+                        new Step(
+                                "Add a client",
+                                "Protect the first system",
+                                added,
+                                added
+                                        ? PageFormat.count(facts.clients().size(), "client")
+                                                + " so far."
+                                        : "A name and its folders are enough.",
+                                "client add",
+                                "Add a client",
+                                "/start/client"),
+                        new Step(
+                                "Start its agent",
+                                first + " waits for its agent",
+                                joined,
+                                joined
+                                        ? "Joined on "
+                                                + PageFormat.count(facts.joined().size())
+                                                + ofAll
+                                        : "You get one line to paste on that machine.",
+                                added ? "client add" : "",
+                                "Go on with " + first,
+                                page),
+                        new Step(
+                                "First backup",
+                                "Nothing is backed up yet",
+                                backedUp,
+                                backedUp
+                                        ? "Made for " + PageFormat.count(facts.backedUp()) + ofAll
+                                        : "Once the agent has joined. From then on its schedule sees to it.",
+                                joined ? "backup" : "",
+                                "Go on with " + first,
+                                page),
+                        site,
+                        rehearsal(facts.verdict(), site.done() && backedUp),
+                        new Step(
+                                "Be told when something is wrong",
+                                "Nobody is told of trouble yet",
+                                facts.alerts() > 0,
+                                facts.alerts() > 0
+                                        ? PageFormat.count(facts.alerts(), "alert") + " set up."
+                                        : "By mail, chat or webhook.",
+                                "alert add",
+                                "Add an alert",
+                                "/do/alert/add?back=/start")));
+    }
+
+    private static Step site(List<StatusView.Member> dr) {
+        String name = "Add the DR site";
+        if (dr.isEmpty()) {
+            return new Step(
+                    name,
+                    "Backups are at one site only",
+                    false,
+                    "A machine in another place, with the server installed. It receives all that was backed up before. You need the passphrase.",
+                    "site add",
+                    name,
+                    "/do/site/add?0=dr&back=/start");
+        }
+        return dr.stream()
+                .filter(m -> !m.reachable())
+                .findFirst()
+                .map(m ->
+                        new Step(
+                                name,
+                                "Node " + m.node() + " at DR does not answer",
+                                false,
+                                m.node()
+                                        + " does not answer at "
+                                        + m.address()
+                                        + ". If it is new, paste its line there and start it; this page notices it by itself.",
+                                "node enrol",
+                                "Make a new line",
+                                PageLinks.to("/do/node/enrol", "0", m.node(), "back", "/start")))
+                .orElse(new Step(name, "", true, "Every node there answers.", "", "", ""));
+    }
+
+    private static Step rehearsal(String verdict, boolean possible) {
+        String says =
+                switch (verdict) {
+                    case "" ->
+                            "In a sandbox, while everything runs. Then you know how long it takes.";
+                    case "PASSED" -> "The last one has passed.";
+                    case "GAPS" -> "The last one has passed, with gaps: see Disaster recovery.";
+                    default -> "The last one has failed: see Disaster recovery.";
+                };
+        return new Step(
+                "Rehearse a disaster",
+                verdict.isEmpty()
+                        ? "No disaster was rehearsed yet"
+                        : "The last rehearsal has failed",
+                Set.of("PASSED", "GAPS").contains(verdict),
+                says,
+                possible ? "rehearse" : "",
+                "Rehearse now",
+                "/do/rehearse?back=/start");
+    }
+
+    /** The first that is not done. */
+    public Optional<Step> next() {
+        return steps.stream().filter(step -> !step.done()).findFirst();
+    }
+
+    /** The state in a sentence. */
+    public String title() {
+        return next().map(Step::goal).orElse("The first steps are done");
+    }
+}

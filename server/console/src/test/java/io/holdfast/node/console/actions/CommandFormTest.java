@@ -1,0 +1,121 @@
+package io.holdfast.node.console.actions;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.tuple;
+
+import io.holdfast.node.api.ApiException;
+import io.holdfast.node.api.ResourceView;
+import io.holdfast.node.cli.ConsoleCommand;
+import io.holdfast.node.resourcefile.ResourceKind;
+import io.holdfast.standard.Rights;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.UUID;
+import org.junit.jupiter.api.Test;
+
+class CommandFormTest {
+    private static final ConsoleCommand SET = ConsoleCommand.find("client set").orElseThrow();
+    private static final ResourceView DB1 =
+            ResourceView.of(
+                    ResourceKind.CLIENT.resource(
+                            new UUID(1, 1),
+                            "db1",
+                            Map.of(
+                                    "address",
+                                    "db1:3456",
+                                    "source",
+                                    "/etc\n/srv",
+                                    "owner",
+                                    "ada",
+                                    "group",
+                                    "all",
+                                    "critical",
+                                    "true",
+                                    "bandwidth",
+                                    "1MB"),
+                            "",
+                            Optional.empty()),
+                    1);
+
+    private static CommandForm form(ConsoleCommand command, Map<String, String> values) {
+        return CommandForm.of(
+                command,
+                values,
+                type -> type.equals("group") ? List.of("all", "gold") : List.of(),
+                _ -> List.of(DB1));
+    }
+
+    @Test
+    void onlyWhatWasChangedIsSet() {
+        Map<String, String> sent = new HashMap<>();
+        for (CommandForm.Field field : form(SET, Map.of("0", "db1")).fields()) {
+            sent.put(field.input().key(), field.value().replace("\n", "\r\n"));
+            sent.put(CommandForm.WAS + field.input().key(), field.was());
+        }
+        assertThat(sent).containsEntry("source", "/etc\r\n/srv");
+        sent.remove("critical");
+        sent.put("group", "gold");
+        assertThat(
+                        CommandForm.line(
+                                SET, CommandForm.changed(SET, key -> sent.getOrDefault(key, ""))))
+                .isEqualTo("holdfast client set db1 --critical '' --group gold");
+    }
+
+    @Test
+    void aLinkHidesNothingAndFillsInNoSecret() {
+        assertThat(form(SET, Map.of("0", "db1", "retired", "true", "bandwidth", "")).shown(false))
+                .extracting(f -> f.input().key())
+                .contains("retired", "bandwidth")
+                .doesNotContain("run-before");
+        CommandForm site =
+                form(
+                        ConsoleCommand.find("site add").orElseThrow(),
+                        Map.of("passphrase-file", "correct horse"));
+        assertThat(site.toString()).doesNotContain("horse");
+        assertThat(site.previewed()).contains("host").doesNotContain("passphrase");
+    }
+
+    @Test
+    void itOpensWhileNobodyAnswers() {
+        CommandForm form =
+                CommandForm.of(
+                        SET,
+                        Map.of("0", "db1"),
+                        _ -> {
+                            throw new ApiException(ApiException.Kind.UNAVAILABLE, "No record.", "");
+                        },
+                        _ -> List.of());
+        assertThat(form.unknown()).isEqualTo("No record.");
+        assertThat(form.fields()).isNotEmpty().noneMatch(CommandForm.Field::isChosen);
+    }
+
+    @Test
+    void onlyACommandThatInvitesHasALineToPaste() {
+        String text = "Paste this:\n\n  echo 'x' | holdfast join\n\nSaved.\n";
+        assertThat(CommandRunView.parts(text, true))
+                .extracting(CommandRunView.Part::text, CommandRunView.Part::toPaste)
+                .containsExactly(
+                        tuple("Paste this:", false),
+                        tuple("echo 'x' | holdfast join", true),
+                        tuple("Saved.", false));
+        assertThat(CommandRunView.parts(text, false)).noneMatch(CommandRunView.Part::toPaste);
+    }
+
+    @Test
+    void rolesAreTickedAndThoseWithAScopeAreTyped() {
+        RolesField sent =
+                RolesField.of(
+                        List.of(
+                                "viewer",
+                                "dr-operator",
+                                " restore-operator:group=web , nobody",
+                                ""));
+        assertThat(sent.text()).isEqualTo("viewer,dr-operator,restore-operator:group=web,nobody");
+        assertThat(Rights.Role.values())
+                .filteredOn(sent::has)
+                .containsExactly(Rights.Role.VIEWER, Rights.Role.DR_OPERATOR);
+        assertThat(sent.scoped()).isEqualTo("restore-operator:group=web,nobody");
+    }
+}

@@ -1,0 +1,157 @@
+package io.holdfast.node.console.overview;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.holdfast.node.api.HistoryView;
+import io.holdfast.node.api.Outcomes;
+import io.holdfast.node.api.RehearsalView;
+import io.holdfast.node.api.StatusView;
+import io.holdfast.node.client.ApiJson;
+import io.holdfast.node.client.RehearsalReports;
+import io.holdfast.node.rest.FakeNodeApi;
+import io.holdfast.standard.RehearsalResource;
+import io.holdfast.standard.Resource;
+import java.util.Collections;
+import java.util.List;
+import java.util.Optional;
+import java.util.stream.Stream;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
+
+class OverviewPageTest {
+    /** Clients: b is at both sites, l at one, n has no backup, r is retired. */
+    @ParameterizedTest
+    @CsvSource(
+            delimiter = '|',
+            textBlock =
+                    """
+                    local | SYNC  | local dr store | bbr | 0 | All 2 clients can be restored at both sites
+                    local | SYNC  | local dr store | bb  | 1 | All 2 clients can be restored at both sites, but 1 thing needs you
+                    local | SYNC  | local dr store | bln | 0 | 1 of 3 clients has its newest backup at both sites
+                    local | SYNC  | local dr       | bb  | 0 | The storage at dr does not answer
+                    local | SYNC  | local          | bb  | 0 | The DR site does not answer: new backups are at one site only
+                    local | SYNC  | dr store       | bb  | 0 | The active site, local, does not answer
+                    dr    | ASYNC | dr store       | bb  | 0 | The cluster runs from the DR site
+                    local | NONE  | local store    | l   | 0 | Your client can be restored, as long as this one site stands
+                    local | NONE  | local store    | n   | 0 | No client has a backup yet
+                    local | SYNC  | local dr store |     | 0 | Node l1 cannot say how the clients stand
+                    """)
+    void theTitleSaysNoMoreThanIsKnown(
+            String active,
+            String replication,
+            String answering,
+            String clients,
+            int needs,
+            String title) {
+        StatusView status =
+                new StatusView(
+                        Collections.nCopies(
+                                needs, new StatusView.Need("disk", "node l1", "It fills", "")),
+                        FakeNodeApi.CLUSTER,
+                        "acme",
+                        "p2-small",
+                        "l1",
+                        "local",
+                        "ACTIVE",
+                        active.equals("dr") ? "DR" : "NORMAL",
+                        "1." + active,
+                        active,
+                        FakeNodeApi.LINEAGE,
+                        "l1",
+                        replication,
+                        null,
+                        null,
+                        "availability",
+                        true,
+                        null,
+                        null,
+                        0,
+                        1,
+                        1,
+                        Stream.of("local", "dr")
+                                .map(site ->
+                                        new StatusView.Member(
+                                                site,
+                                                site,
+                                                "",
+                                                answering.contains(site),
+                                                "",
+                                                false,
+                                                null,
+                                                1,
+                                                null,
+                                                null))
+                                .toList(),
+                        List.of(
+                                new StatusView.Store(
+                                        "dr", "", answering.contains("store"), 1, 1, 1)),
+                        List.of(),
+                        List.of(),
+                        0,
+                        0,
+                        null,
+                        null,
+                        List.of(),
+                        List.of());
+        OverviewPage page =
+                new OverviewPage(
+                        status,
+                        Optional.ofNullable(clients)
+                                .map(all ->
+                                        new HistoryView(
+                                                null,
+                                                all.chars()
+                                                        .mapToObj(OverviewPageTest::client)
+                                                        .toList(),
+                                                List.of())),
+                        List.of(),
+                        List.of(),
+                        Optional.empty(),
+                        false,
+                        List.of());
+
+        assertThat(page.title()).isEqualTo(title);
+        assertThat(page.lead().equals("1 client has no backup to restore from."))
+                .isEqualTo(clients != null && clients.contains("n"));
+        assertThat(page.figures().getFirst().tone())
+                .isEqualTo(answering.startsWith("local dr") ? "good" : "warn");
+        assertThat(page.figures().stream().anyMatch(figure -> figure.value().equals("Not shown")))
+                .as("that rehearsals are kept from this person, where there could be any")
+                .isEqualTo(active.equals("local") && !replication.equals("NONE"));
+    }
+
+    private static HistoryView.Client client(int is) {
+        return new HistoryView.Client(
+                FakeNodeApi.CLIENT,
+                "db1",
+                "",
+                "",
+                false,
+                is == 'r',
+                is == 'n' ? null : FakeNodeApi.NOON,
+                is == 'b',
+                null,
+                1,
+                0,
+                1,
+                null,
+                Outcomes.NONE,
+                Outcomes.NONE,
+                Outcomes.NONE,
+                "");
+    }
+
+    @Test
+    void aRehearsalThatRestoredNothingSaysSo() {
+        RehearsalView report = FakeNodeApi.rehearsal();
+        Resource stored =
+                new RehearsalResource("r", "GAPS", ApiJson.print(report), "text")
+                        .toResource(report.id());
+        OverviewPage.Figure figure =
+                OverviewPage.rehearsed(RehearsalReports.inShort(Stream.of(stored)).getFirst());
+        assertThat(figure.note())
+                .endsWith("1 of 2 clients could be backed up there, 0 were restored");
+        assertThat(figure.tone()).isEqualTo("warn");
+    }
+}

@@ -1,0 +1,137 @@
+package io.holdfast.node.alerts;
+
+import io.holdfast.common.LogSanitizer;
+import io.holdfast.node.api.StatusView.Need;
+import io.holdfast.standard.AlertResource.Severity;
+import java.util.Comparator;
+import java.util.Set;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
+
+/** One line of an alert message. Its words may be a thief's: they are one short line, without tags and URLs. */
+record AlertLine(String kind, String subject, String what, String next) {
+    static final String NO_LEADER = "no-leader";
+    static final String ALARM = "alarm";
+    static final String FAILOVER = "failover";
+    static final String SWITCHOVER = "switchover";
+    static final String CLIENT = "client ";
+
+    /** What can wait for the morning. A kind that nobody has judged cannot. */
+    static final Set<String> WARNINGS =
+            Set.of(
+                    "agent-silent",
+                    "alert-fails",
+                    "approval",
+                    "certificate",
+                    "clock",
+                    "console",
+                    "deletion-fails",
+                    "deletion-waits",
+                    "disk",
+                    "empty-backup",
+                    "flood",
+                    "future-backup",
+                    "group-incomplete",
+                    "incomplete-backup",
+                    "index",
+                    "no-answer",
+                    "not-certified",
+                    "not-pushed",
+                    "not-theirs",
+                    "orphaned",
+                    "owner-asks",
+                    "portal-ends",
+                    "returned",
+                    "row-set-aside",
+                    "rto",
+                    "site-leaves",
+                    "suspended",
+                    SWITCHOVER,
+                    "test",
+                    "test-due",
+                    "warned-backup");
+
+    /** The worst first, and the cluster before its clients: no client pushes it out of a message. */
+    static final Comparator<AlertLine> ORDER =
+            Comparator.comparing(AlertLine::severity)
+                    .thenComparing(n -> n.kind().equals(ALARM))
+                    .thenComparing(AlertLine::isOfClient)
+                    .thenComparing(AlertLine::key);
+
+    /** What one node alone knows. It tells that itself, whether it leads or not. */
+    private static final Set<String> OWN =
+            Set.of(NO_LEADER, ALARM, "audit-not-kept", "console", "index", "not-pushed", "stuck");
+
+    /** Their rules end in words that a client may have chosen, behind the first {@link #QUOTE}. */
+    private static final Set<String> QUOTING =
+            Set.of(
+                    ALARM,
+                    "certificate",
+                    "failed-backup",
+                    "group-incomplete",
+                    "not-pushed",
+                    "row-set-aside",
+                    "warned-backup");
+
+    /** An alarm has its kind behind the first colon. */
+    private static final Pattern QUOTE = Pattern.compile("^((?:ALARM .*?: )?.*?)(?:: |, \")");
+
+    private static final int MOST_CHARS = 500;
+    private static final Pattern LINK = Pattern.compile("(?i):(?=//)|(?<=\\bwww)\\.");
+
+    AlertLine {
+        subject = harmless(subject);
+        what = harmless(what);
+        next = harmless(next);
+    }
+
+    static AlertLine of(Need need) {
+        return new AlertLine(need.kind(), need.subject(), need.what(), need.next());
+    }
+
+    /** As much as a {@link #key} says. */
+    static AlertLine ofKey(String key) {
+        String[] parts = key.split(": ", 2);
+        return new AlertLine(parts[0], parts[parts.length - 1], "", "");
+    }
+
+    static String harmless(String text) {
+        String line = LINK.matcher(text).replaceAll("[$0]").replace('<', '‹').replace('>', '›');
+        return LogSanitizer.of(line, MOST_CHARS);
+    }
+
+    /** Without a word that a client has chosen: a mail filter drops a whole message for one. */
+    AlertLine unquoted() {
+        Matcher ours = QUOTE.matcher(what);
+        return QUOTING.contains(kind) && ours.find()
+                ? new AlertLine(kind, subject, ours.group(1), next)
+                : this;
+    }
+
+    /** What makes it the same as another. Not its words: a client could change them at will. */
+    String key() {
+        return kind + ": " + subject;
+    }
+
+    Severity severity() {
+        return WARNINGS.contains(kind) ? Severity.WARNING : Severity.CRITICAL;
+    }
+
+    boolean isOwn() {
+        return OWN.contains(kind);
+    }
+
+    boolean isOfClient() {
+        return subject.startsWith(CLIENT);
+    }
+
+    /** Whether it happened once, and so is never over. */
+    boolean isEvent() {
+        return kind.equals(FAILOVER) || kind.equals(SWITCHOVER);
+    }
+
+    /** Whether it is critical, and no client can bring it about. */
+    boolean isUrgent() {
+        return severity() == Severity.CRITICAL && !isOfClient() && !kind.equals(ALARM);
+    }
+}

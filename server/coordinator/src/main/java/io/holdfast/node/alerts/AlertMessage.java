@@ -1,0 +1,149 @@
+package io.holdfast.node.alerts;
+
+import io.holdfast.common.LogSanitizer;
+import io.holdfast.standard.AlertResource;
+import io.holdfast.standard.Json;
+import java.nio.charset.StandardCharsets;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Locale;
+import java.util.Map;
+import java.util.TreeMap;
+import java.util.UUID;
+import java.util.stream.Collectors;
+
+/**
+ * One alert message, in each of its formats. Pure. Each form is bounded, and says what it leaves out; none is read as markup.
+ *
+ * @param id the same when the same news are sent again, by whichever node
+ * @param news what its readers do not know yet
+ * @param over what they were told, and is so no more
+ * @param still how many things that they were told are not over
+ * @param whole whether the sender speaks for the cluster, not only for itself
+ */
+record AlertMessage(
+        UUID id,
+        String cluster,
+        String node,
+        String alert,
+        List<AlertLine> news,
+        List<AlertLine> over,
+        int still,
+        boolean whole)
+        implements OutgoingMessage {
+    private static final int MOST_LINES = 60;
+
+    /** Teams takes 28 kB, with all that stands around the lines. */
+    private static final int MOST_BYTES = 18_000;
+
+    private static final int MOST_ITEMS = 1_000;
+
+    AlertMessage {
+        cluster = AlertLine.harmless(cluster);
+        alert = AlertLine.harmless(alert);
+        news = news.stream().sorted(AlertLine.ORDER).toList();
+        over = over.stream().sorted(AlertLine.ORDER).toList();
+    }
+
+    boolean isAllWell() {
+        return whole && news.isEmpty() && still == 0;
+    }
+
+    /** {@code critical} or {@code warning}; {@code over} without news. */
+    String severity() {
+        return news.isEmpty() ? "over" : AlertResource.word(news.getFirst().severity());
+    }
+
+    /** Made of kinds and names alone, never of what a client has said. */
+    @Override
+    public String subject() {
+        List<AlertLine> about = news.isEmpty() ? over : news;
+        return "[Holdfast "
+                + cluster
+                + "] "
+                + (isAllWell()
+                        ? "All is well again"
+                        : severity().toUpperCase(Locale.ROOT)
+                                + " "
+                                + LogSanitizer.of(about.getFirst().key(), 80)
+                                + (about.size() > 1
+                                        ? ", and " + (about.size() - 1) + " more"
+                                        : ""));
+    }
+
+    @Override
+    public List<String> lines() {
+        List<String> lines = new ArrayList<>();
+        Map<String, Integer> left = new TreeMap<>();
+        int bytes = 0;
+        for (int i = 0; i < news.size() + over.size(); i++) {
+            boolean isNew = i < news.size();
+            AlertLine notice = isNew ? news.get(i) : over.get(i - news.size());
+            String line =
+                    isNew
+                            ? notice.severity() + " " + notice.what() + ". Next: " + notice.next()
+                            : "OVER " + notice.key();
+            bytes += Json.of(line).print().getBytes(StandardCharsets.UTF_8).length;
+            if (i < MOST_LINES && bytes <= MOST_BYTES) {
+                lines.add(line);
+            } else {
+                left.merge(isNew ? notice.kind() : "over", 1, Integer::sum);
+            }
+        }
+        if (!left.isEmpty()) {
+            lines.add(
+                    left.entrySet().stream()
+                            .map(e -> e.getValue() + " " + e.getKey())
+                            .collect(
+                                    Collectors.joining(
+                                            ", ", "And more: ", ". See: holdfast status")));
+        }
+        if (still > 0) {
+            lines.add("Told before, and not known to be over: " + still + ". See: holdfast status");
+        } else if (isAllWell()) {
+            lines.add("Nothing that this alert tells of needs anybody.");
+        }
+        lines.add("Sent by node " + node + " for alert " + alert + ".");
+        return lines;
+    }
+
+    /** For programs. */
+    @Override
+    public Json json() {
+        return Json.object()
+                .put("id", id)
+                .put("cluster", cluster)
+                .put("node", node)
+                .put("alert", alert)
+                .put("severity", severity())
+                .put("subject", subject())
+                .put("text", text())
+                .put("allWell", isAllWell())
+                .put("stillOpen", still)
+                .put("news", items(news))
+                .put("newsCount", news.size())
+                .put("over", items(over))
+                .put("overCount", over.size())
+                .build();
+    }
+
+    private static Json items(List<AlertLine> notices) {
+        return Json.array(
+                notices.stream()
+                        .limit(MOST_ITEMS)
+                        .map(n ->
+                                Json.strings(
+                                        Map.of(
+                                                "kind",
+                                                n.kind(),
+                                                "subject",
+                                                n.subject(),
+                                                "severity",
+                                                AlertResource.word(n.severity()),
+                                                "what",
+                                                n.what(),
+                                                "next",
+                                                n.next())))
+                        .toList());
+    }
+}

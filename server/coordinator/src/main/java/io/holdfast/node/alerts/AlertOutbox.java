@@ -1,0 +1,226 @@
+package io.holdfast.node.alerts;
+
+import io.holdfast.replication.site.HostHealthReport;
+import io.holdfast.replication.state.SentAlerts;
+import io.holdfast.replication.state.StateCommand;
+import io.holdfast.standard.AlertResource;
+import io.holdfast.standard.Epoch;
+import io.holdfast.standard.Resource;
+import java.io.IOException;
+import java.nio.charset.StandardCharsets;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.TreeMap;
+import java.util.UUID;
+import java.util.function.Consumer;
+import java.util.function.Predicate;
+import java.util.stream.IntStream;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * The delivery state of one alert at one node. A letter is the difference between what is so and what its readers were told; it is sent
+ * first and noted then, so that a crash between the two repeats it and never loses it. Rounds come one at a time.
+ */
+final class AlertOutbox {
+    private static final Logger LOG = LoggerFactory.getLogger(AlertOutbox.class);
+    private static final int KEYS_OF_ENTRY = 500;
+
+    private final UUID id;
+    private final AlertTransport transport;
+    private final SentAlertsFile own;
+    private final DeferredMail deferred;
+    private final Consumer<StateCommand> record;
+    private final AlertRateLimiter pacing = new AlertRateLimiter();
+
+    /** What was sent, until the record is seen to have it. */
+    private List<StateCommand.AlertTold> unnoted = List.of();
+
+    private volatile Optional<HostHealthReport.UnsentAlert> lack = Optional.empty();
+    private volatile Optional<HostHealthReport.UnsentAlert> failure = Optional.empty();
+    private @Nullable Resource tried;
+
+    AlertOutbox(
+            UUID id, AlertTransport transport, SentAlertsFile own, Consumer<StateCommand> record) {
+        this.id = id;
+        this.transport = transport;
+        this.own = own;
+        this.deferred = new DeferredMail(transport);
+        this.record = record;
+    }
+
+    /** Why it cannot send. A failure stands until something was sent. */
+    Optional<HostHealthReport.UnsentAlert> mute() {
+        return lack.or(() ->
+                Stream.concat(failure.stream(), deferred.problem().stream())
+                        .reduce((a, b) ->
+                                new HostHealthReport.UnsentAlert(
+                                        a.alert(), a.why() + "; " + b.why())));
+    }
+
+    void drop() {
+        own.drop();
+    }
+
+    void round(Resource resource, PendingAlerts pending, Duration now) {
+        check(resource);
+        deferred.retryIfDue(resource, now);
+        SentAlerts shared = pending.state.alertBook(id);
+        if (!unnoted.isEmpty() && shared.messages() >= unnoted.getLast().messages()) {
+            unnoted = List.of();
+        }
+        if (pending.leads() && !unnoted.isEmpty()) {
+            unnoted.forEach(record);
+            return;
+        }
+        AlertResource alert = AlertResource.of(resource);
+        Map<String, Long> told = new TreeMap<>(own.book().open());
+        if (pending.leads()) {
+            told.putAll(shared.open());
+        }
+        List<AlertLine> wrong = pending.wrong(alert);
+        pacing.saw(wrong, now);
+        List<AlertLine> news = new ArrayList<>(pending.moves(alert, shared.epoch()));
+        wrong.stream()
+                .filter(n -> !told.containsKey(n.key()))
+                .sorted(AlertLine.ORDER)
+                .forEach(news::add);
+        List<AlertLine> over = new ArrayList<>();
+        List<AlertLine> ended = new ArrayList<>();
+        told.forEach((key, micros) -> {
+            AlertLine notice = AlertLine.ofKey(key);
+            if (!pending.covers(alert, notice)) {
+                ended.add(notice); // it is not theirs any more, which is not the same as over
+            } else if (pending.isOver(notice, micros) && !pacing.flaps(key)) {
+                ended.add(notice);
+                over.add(notice);
+            }
+        });
+        if (news.isEmpty() && over.isEmpty()) {
+            pacing.rest();
+            note(pending, news, ended);
+        } else if (pacing.isDue(alert.gather(), news.stream().anyMatch(AlertLine::isUrgent), now)) {
+            AlertMessage message =
+                    new AlertMessage(
+                            letterId(pending, news, over),
+                            pending.cluster(),
+                            pending.self,
+                            alert.name(),
+                            mayQuote(news, over)
+                                    ? news
+                                    : news.stream().map(AlertLine::unquoted).toList(),
+                            over,
+                            told.size() - ended.size(),
+                            pending.leads());
+            deferred.retry(resource); // so that no alarm arrives after its all-clear
+            if (send(resource, message)) {
+                pacing.sent(message, now);
+                note(pending, news, ended);
+            } else {
+                pacing.failed(now);
+            }
+        }
+    }
+
+    /** A client's words go only into a message that tells of nothing but its own backup, and not after a refusal. */
+    private boolean mayQuote(List<AlertLine> news, List<AlertLine> over) {
+        return failure.isEmpty()
+                && over.isEmpty()
+                && news.size() == 1
+                && news.getFirst().isOfClient()
+                && !news.getFirst().kind().equals(AlertLine.ALARM);
+    }
+
+    private void check(Resource alert) {
+        if (failure.isEmpty() || !alert.equals(tried)) {
+            pacing.mended();
+        }
+        tried = alert;
+        try {
+            transport.check(alert);
+            lack = Optional.empty();
+        } catch (IOException e) {
+            lack = because(alert, String.valueOf(e.getMessage()));
+        }
+    }
+
+    /** Sends now, from any thread. @return whether anybody has got it */
+    boolean send(Resource alert, AlertMessage message) {
+        try {
+            AlertTransport.Delivery delivery = transport.send(alert, message);
+            delivery.deferred().forEach(recipient -> deferred.add(recipient, message));
+            failure = delivery.refusal().flatMap(why -> because(alert, why));
+            lack = Optional.empty();
+            LOG.info("Alert {} has told: {}", message.alert(), message.subject());
+            return true;
+        } catch (IOException e) {
+            String why = AlertLine.harmless(String.valueOf(e.getMessage()));
+            failure = because(alert, why);
+            lack = Optional.empty();
+            LOG.warn("Alert {} could not tell '{}': {}", message.alert(), message.subject(), why);
+            return false;
+        }
+    }
+
+    private static Optional<HostHealthReport.UnsentAlert> because(Resource alert, String why) {
+        return Optional.of(new HostHealthReport.UnsentAlert(alert.name(), AlertLine.harmless(why)));
+    }
+
+    private UUID letterId(PendingAlerts pending, List<AlertLine> news, List<AlertLine> over) {
+        boolean personal = Stream.concat(news.stream(), over.stream()).anyMatch(AlertLine::isOwn);
+        List<Object> parts =
+                List.of(
+                        id,
+                        pending.state.alertBook(id).messages(),
+                        personal ? pending.self + " " + own.book().messages() : "",
+                        keys(news, _ -> true),
+                        keys(over, _ -> true));
+        return UUID.nameUUIDFromBytes(parts.toString().getBytes(StandardCharsets.UTF_8));
+    }
+
+    private void note(PendingAlerts pending, List<AlertLine> news, List<AlertLine> ended) {
+        List<AlertLine> all = Stream.concat(news.stream(), ended.stream()).toList();
+        Epoch epoch = pending.state.epoch();
+        if (all.stream().anyMatch(AlertLine::isOwn)) {
+            own.note(
+                    new StateCommand.AlertTold(
+                            id,
+                            own.book().messages() + 1,
+                            epoch,
+                            keys(news, AlertLine::isOwn),
+                            keys(ended, AlertLine::isOwn)),
+                    pending.nowMicros);
+        }
+        if (all.stream().allMatch(AlertLine::isOwn)) {
+            return;
+        }
+        List<String> begun = keys(news, n -> !n.isOwn() && !n.isEvent());
+        List<String> gone = keys(ended, n -> !n.isOwn());
+        long before = pending.state.alertBook(id).messages();
+        int last = Math.max(begun.size(), gone.size()) / KEYS_OF_ENTRY;
+        unnoted =
+                IntStream.rangeClosed(0, last)
+                        .mapToObj(i ->
+                                new StateCommand.AlertTold(
+                                        id,
+                                        i == last ? before + 1 : before,
+                                        epoch,
+                                        part(begun, i),
+                                        part(gone, i)))
+                        .toList();
+        unnoted.forEach(record);
+    }
+
+    private static List<String> part(List<String> keys, long number) {
+        return keys.stream().skip(number * KEYS_OF_ENTRY).limit(KEYS_OF_ENTRY).toList();
+    }
+
+    private static List<String> keys(List<AlertLine> notices, Predicate<AlertLine> which) {
+        return notices.stream().filter(which).map(AlertLine::key).toList();
+    }
+}

@@ -1,0 +1,79 @@
+package io.holdfast.node.alerts;
+
+import io.github.bucket4j.Bucket;
+import io.holdfast.common.TokenBuckets;
+import java.time.Duration;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import org.jspecify.annotations.Nullable;
+
+/** Limits how often one alert sends. Pure: times are given, as spans since any fixed moment. For one thread at a time. */
+final class AlertRateLimiter {
+    /** After {@link #BURST} messages, one in so long; but for urgent ones. */
+    static final Duration EVERY = Duration.ofMinutes(10);
+
+    static final int BURST = 6;
+
+    /** What comes back within so long after it was over has to stay away as long the next time. */
+    static final Duration FLAPS = Duration.ofHours(2);
+
+    private static final Duration FIRST_RETRY = Duration.ofSeconds(10);
+    private static final int MOST_DOUBLINGS = 5;
+
+    /** Of what was told to be over, when that was, or when it was seen since. */
+    private final Map<String, Duration> restless = new HashMap<>();
+
+    private @Nullable Duration waitsSince;
+    private long nowNanos;
+    private final Bucket messages = TokenBuckets.full(BURST, EVERY, () -> nowNanos);
+    private Duration retryAt = Duration.ZERO;
+    private int failures;
+
+    /** These are wrong now. */
+    void saw(List<AlertLine> wrong, Duration now) {
+        restless.values().removeIf(at -> now.minus(at).compareTo(FLAPS) >= 0);
+        wrong.forEach(notice -> restless.replace(notice.key(), now));
+    }
+
+    boolean flaps(String key) {
+        return restless.containsKey(key);
+    }
+
+    /** There is nothing to tell. */
+    void rest() {
+        waitsSince = null;
+    }
+
+    /** There is something to tell: whether now. */
+    boolean isDue(Duration gather, boolean urgent, Duration now) {
+        nowNanos = now.toNanos();
+        if (waitsSince == null) {
+            waitsSince = now;
+        }
+        return now.minus(waitsSince).compareTo(gather) >= 0
+                && now.compareTo(retryAt) >= 0
+                && (urgent || messages.getAvailableTokens() > 0);
+    }
+
+    void sent(AlertMessage message, Duration now) {
+        // The cluster's own troubles are told each time: they are no thief's, and the second may be
+        // the real one.
+        message.over().stream().filter(n -> !n.isUrgent()).forEach(n -> restless.put(n.key(), now));
+        nowNanos = now.toNanos();
+        messages.tryConsumeAsMuchAsPossible(1);
+        waitsSince = null;
+        mended();
+    }
+
+    void failed(Duration now) {
+        retryAt = now.plus(FIRST_RETRY.multipliedBy(1L << failures));
+        failures = Math.min(failures + 1, MOST_DOUBLINGS);
+    }
+
+    /** It may work again: there is no need to wait. */
+    void mended() {
+        failures = 0;
+        retryAt = Duration.ZERO;
+    }
+}

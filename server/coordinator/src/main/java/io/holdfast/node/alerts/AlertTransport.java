@@ -1,0 +1,29 @@
+package io.holdfast.node.alerts;
+
+import io.holdfast.standard.Resource;
+import java.io.IOException;
+import java.util.List;
+import java.util.Optional;
+
+/** Delivers alert messages from a node. What it throws is for people, and has no secret in it. Thread-safe. */
+interface AlertTransport {
+    /** Looks whether this node has what an alert needs, without sending. @throws IOException saying what it lacks */
+    void check(Resource alert) throws IOException;
+
+    /**
+     * Sends, within a minute.
+     *
+     * @throws IOException when nobody is known to have it
+     */
+    Delivery send(Resource alert, AlertMessage message) throws IOException;
+
+    /**
+     * The outcome of a message that at least one recipient has got.
+     *
+     * @param refusal names the recipients who were refused for good
+     * @param deferred the recipients for whom the mail server asks for another try
+     */
+    record Delivery(Optional<String> refusal, List<String> deferred) {
+        static final Delivery COMPLETE = new Delivery(Optional.empty(), List.of());
+    }
+}

@@ -1,0 +1,74 @@
+package io.holdfast.node.alerts;
+
+import io.holdfast.standard.Json;
+import java.util.List;
+import java.util.UUID;
+import java.util.stream.Gatherers;
+import java.util.stream.Stream;
+
+/** A message in the forms that {@link AlertChannels} sends. None is read as markup. */
+interface OutgoingMessage {
+    /** Slack takes 3,000 characters in a block, and 50 blocks. */
+    int LINES_OF_BLOCK = 2;
+
+    /** The same when the same news are sent again. */
+    UUID id();
+
+    String subject();
+
+    /** Few enough for every form. */
+    List<String> lines();
+
+    /** For programs. */
+    Json json();
+
+    default String text() {
+        return String.join("\n", lines()) + "\n";
+    }
+
+    /** Blocks of plain text. */
+    default Json slack() {
+        List<Json.Obj> blocks =
+                titled().gather(Gatherers.windowFixed(LINES_OF_BLOCK))
+                        .map(some ->
+                                typed("plain_text")
+                                        .put("text", String.join("\n", some))
+                                        .put("emoji", false)
+                                        .build())
+                        .map(text -> typed("section").put("text", text).build())
+                        .toList();
+        return Json.object()
+                .put("text", subject())
+                .put("mrkdwn", false)
+                .put("unfurl_links", false)
+                .put("blocks", Json.array(blocks))
+                .build();
+    }
+
+    /** An Adaptive Card of text runs, which unlike text blocks know no Markdown. */
+    default Json teams() {
+        List<Json.Obj> body =
+                titled().map(line -> typed("TextRun").put("text", line).build())
+                        .map(run ->
+                                typed("RichTextBlock")
+                                        .put("inlines", Json.array(List.of(run)))
+                                        .build())
+                        .toList();
+        Json card =
+                typed("AdaptiveCard").put("version", "1.2").put("body", Json.array(body)).build();
+        Json attachment =
+                Json.object()
+                        .put("contentType", "application/vnd.microsoft.card.adaptive")
+                        .put("content", card)
+                        .build();
+        return typed("message").put("attachments", Json.array(List.of(attachment))).build();
+    }
+
+    private Stream<String> titled() {
+        return Stream.concat(Stream.of(subject()), lines().stream());
+    }
+
+    private static Json.Builder typed(String type) {
+        return Json.object().put("type", type);
+    }
+}

@@ -1,0 +1,93 @@
+package io.holdfast.node.alerts;
+
+import io.holdfast.common.LogSanitizer;
+import io.holdfast.standard.Json;
+import java.util.ArrayList;
+import java.util.Comparator;
+import java.util.List;
+import java.util.Map;
+import java.util.UUID;
+
+/**
+ * One message to a data owner. Pure.
+ *
+ * @param id the same when the same news are sent again, by whichever node
+ * @param portal {@code https://HOST:PORT}
+ * @param news at least one, oldest first
+ */
+public record OwnerMessage(UUID id, String cluster, String person, String portal, List<Line> news)
+        implements OutgoingMessage {
+    private static final int MOST_LINES = 30;
+
+    /**
+     * One thing that it tells.
+     *
+     * @param kind a word for programs
+     * @param page of the portal on which to go on
+     */
+    public record Line(String kind, String text, String page) {}
+
+    /** Copies the list. */
+    public OwnerMessage {
+        cluster = AlertLine.harmless(cluster);
+        news =
+                news.stream()
+                        .map(line ->
+                                new Line(line.kind(), AlertLine.harmless(line.text()), line.page()))
+                        .toList();
+    }
+
+    /** What went well gives way to all else. */
+    private List<Line> shown() {
+        return news.stream()
+                .sorted(Comparator.comparing(line -> line.kind().equals("done")))
+                .limit(MOST_LINES)
+                .toList();
+    }
+
+    @Override
+    public String subject() {
+        return "[Backups at "
+                + cluster
+                + "] "
+                + LogSanitizer.of(shown().getFirst().text(), 120)
+                + (news.size() > 1 ? " And " + (news.size() - 1) + " more" : "");
+    }
+
+    @Override
+    public List<String> lines() {
+        List<String> lines = new ArrayList<>();
+        shown().forEach(line -> lines.add(line.text() + " " + portal + line.page()));
+        if (news.size() > MOST_LINES) {
+            lines.add("And " + (news.size() - MOST_LINES) + " more: " + portal + "/");
+        }
+        lines.add("Sent to " + person + ". To change that: " + portal + "/settings");
+        return lines;
+    }
+
+    @Override
+    public Json json() {
+        return Json.object()
+                .put("id", id)
+                .put("cluster", cluster)
+                .put("person", person)
+                .put("subject", subject())
+                .put("text", text())
+                .put(
+                        "news",
+                        Json.array(
+                                shown().stream()
+                                        .map(line ->
+                                                Json.strings(
+                                                        Map.of(
+                                                                "kind",
+                                                                line.kind(),
+                                                                "what",
+                                                                line.text(),
+                                                                "page",
+                                                                portal + line.page())))
+                                        .toList()))
+                .put("newsCount", news.size())
+                .build();
+    }
+}

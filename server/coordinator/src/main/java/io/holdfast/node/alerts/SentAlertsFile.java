@@ -1,0 +1,77 @@
+package io.holdfast.node.alerts;
+
+import io.holdfast.common.DurableFile;
+import io.holdfast.replication.state.ClusterState;
+import io.holdfast.replication.state.SentAlerts;
+import io.holdfast.replication.state.StateCommand;
+import io.holdfast.standard.FormatException;
+import io.holdfast.standard.Json;
+import java.io.IOException;
+import java.io.InputStream;
+import java.nio.charset.StandardCharsets;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.HashMap;
+import java.util.Map;
+import java.util.Objects;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/** A file of the alerts that a node has sent by itself, since the cluster state cannot be written without a leader. For one thread. */
+public final class SentAlertsFile {
+    private static final Logger LOG = LoggerFactory.getLogger(SentAlertsFile.class);
+    private static final int MOST_BYTES = 1 << 20;
+
+    private final Path file;
+    private SentAlerts book = SentAlerts.EMPTY;
+
+    SentAlertsFile(Path file) {
+        this.file = file;
+        if (Files.exists(file)) {
+            try (InputStream in = Files.newInputStream(file)) {
+                book = parse(new String(in.readNBytes(MOST_BYTES), StandardCharsets.UTF_8));
+            } catch (IOException | FormatException e) {
+                LOG.warn(
+                        "Cannot read {}, so something may be told again: {}", file, e.getMessage());
+            }
+        }
+    }
+
+    /** Reads the file's text. @throws FormatException when it is damaged */
+    public static SentAlerts parse(String text) {
+        Json json = Json.parse(text);
+        Map<String, Long> open = new HashMap<>();
+        json.get("open").entries().forEach((key, at) -> open.put(key, at.longValue()));
+        return new SentAlerts(json.longValue("messages"), ClusterState.NO_EPOCH, open);
+    }
+
+    SentAlerts book() {
+        return book;
+    }
+
+    /** A full disk does not stop alerts: then it is kept until the process ends. */
+    void note(StateCommand.AlertTold told, long nowMicros) {
+        book = book.after(told, nowMicros);
+        Json.Builder open = Json.object();
+        book.open().forEach((key, at) -> open.put(key, at.longValue()));
+        Json json =
+                Json.object().put("messages", book.messages()).put("open", open.build()).build();
+        try {
+            Files.createDirectories(Objects.requireNonNull(file.getParent()));
+            DurableFile.write(file, json.print().getBytes(StandardCharsets.UTF_8));
+        } catch (IOException e) {
+            LOG.warn(
+                    "Cannot write {}, so a restart may tell something again: {}",
+                    file,
+                    e.toString());
+        }
+    }
+
+    void drop() {
+        try {
+            Files.deleteIfExists(file);
+        } catch (IOException e) {
+            LOG.warn("{} is of no more use, and stays: {}", file, e.toString());
+        }
+    }
+}

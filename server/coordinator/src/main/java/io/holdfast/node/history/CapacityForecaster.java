@@ -1,0 +1,84 @@
+package io.holdfast.node.history;
+
+import io.holdfast.catalog.CatalogHistory;
+import io.holdfast.catalog.proto.v1.StoreFill;
+import io.holdfast.node.api.Moment;
+import io.holdfast.node.api.Sizes;
+import io.holdfast.node.api.StatusView;
+import io.holdfast.node.api.StoreForecast;
+import java.time.Instant;
+import java.time.ZoneOffset;
+import java.time.format.DateTimeFormatter;
+import java.util.List;
+import java.util.Locale;
+import java.util.Optional;
+import org.jspecify.annotations.Nullable;
+
+/** Forecasts when a store will be full. Pure. */
+final class CapacityForecaster {
+    /** Whole weeks, so that each day of the week counts alike. */
+    private static final int DAYS = 28;
+
+    private static final int FARTHEST_DAYS = 3650;
+    private static final DateTimeFormatter DATE =
+            DateTimeFormatter.ofPattern("d MMMM uuuu", Locale.ENGLISH).withZone(ZoneOffset.UTC);
+
+    private CapacityForecaster() {}
+
+    /** The first day that counts. */
+    static long firstDay(Instant now) {
+        return CatalogHistory.day(now.toEpochMilli() * 1000) - DAYS;
+    }
+
+    /** @param fills of all stores from {@link #firstDay} on, oldest first */
+    static StoreForecast forecast(StatusView.Store store, List<StoreFill> fills, Instant now) {
+        if (!store.reachable() || store.freeBytes() < 0) {
+            return unknown(store, "the store does not answer");
+        }
+        // The step from nothing to the first backups is no growth that goes on.
+        Optional<StoreFill> first =
+                fills.stream()
+                        .filter(f -> f.getStore().equals(store.endpoint()) && f.getUsedBytes() > 0)
+                        .findFirst();
+        double days =
+                first.map(f ->
+                                (now.toEpochMilli() * 1e3 - f.getMicros())
+                                        / CatalogHistory.DAY_MICROS)
+                        .orElse(0.0);
+        if (days < 1) {
+            return unknown(store, "it has not been watched for a day with backups in it");
+        }
+        long perDay = Math.round((store.packBytes() - first.orElseThrow().getUsedBytes()) / days);
+        String lately = " in the last " + (days < 1.5 ? "day" : Math.round(days) + " days");
+        if (perDay <= 0) {
+            return of(store, perDay, null, "It has not grown" + lately);
+        }
+        String pace = ", at " + Sizes.of(perDay) + " a day as" + lately;
+        double left = (double) store.freeBytes() / perDay;
+        if (left > FARTHEST_DAYS) {
+            return of(store, perDay, null, "Not full within ten years" + pace);
+        }
+        Instant full = now.plusSeconds(Math.round(left * 86_400));
+        return of(
+                store,
+                perDay,
+                Moment.of(full.toEpochMilli() * 1000),
+                "Full about " + DATE.format(full) + pace);
+    }
+
+    static StoreForecast unknown(StatusView.Store store, String why) {
+        return of(store, null, null, "Not known when it is full: " + why);
+    }
+
+    private static StoreForecast of(
+            StatusView.Store store, @Nullable Long perDay, @Nullable Moment full, String sentence) {
+        return new StoreForecast(
+                store.site(),
+                store.endpoint(),
+                store.packBytes(),
+                store.freeBytes(),
+                perDay,
+                full,
+                sentence);
+    }
+}

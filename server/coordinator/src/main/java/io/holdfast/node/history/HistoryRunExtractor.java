@@ -1,0 +1,153 @@
+package io.holdfast.node.history;
+
+import io.holdfast.catalog.proto.v1.HistoryRun;
+import io.holdfast.catalog.proto.v1.HistoryRun.Outcome;
+import io.holdfast.node.jobs.BackupStartTimes;
+import io.holdfast.node.jobs.JobPlanner;
+import io.holdfast.node.jobs.JobScheduler;
+import io.holdfast.node.state.ClientOwnership;
+import io.holdfast.node.state.StateQueries;
+import io.holdfast.node.view.BackupFreshness;
+import io.holdfast.replication.state.ClusterState;
+import io.holdfast.replication.state.JobRecord;
+import io.holdfast.replication.state.JobState;
+import io.holdfast.standard.Resource;
+import io.holdfast.standard.ScheduleResource;
+import io.holdfast.standard.Uuid7;
+import java.time.Instant;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.UUID;
+import java.util.regex.Pattern;
+import java.util.stream.Stream;
+
+/** Extracts the history's runs from the cluster state. Pure. */
+final class HistoryRunExtractor {
+    /** How nodes and agents, also older ones, word a refusal. A job has no state of its own for it. */
+    private static final Pattern REFUSAL = Pattern.compile("^Refused\\b|[Nn]othing was restored");
+
+    private HistoryRunExtractor() {}
+
+    /** How a job counts. A dry run does not, nor a restore that was stopped or refused, nor a backup that runs or goes on as another job. */
+    static Optional<Outcome> outcome(JobRecord job) {
+        if (!job.kind().equals("backup")) {
+            boolean ended =
+                    job.state().isComplete()
+                            || (job.state() == JobState.FAILED && !wasRefused(job));
+            return job.kind().equals("restore") && ended && !JobPlanner.isDryRun(job.job())
+                    ? Optional.of(
+                            job.state().isComplete() ? Outcome.RESTORED : Outcome.RESTORE_FAILED)
+                    : Optional.empty();
+        }
+        return switch (job.state()) {
+            case OPEN, CHECKPOINTED -> Optional.empty();
+            case CANCELLED -> Optional.of(Outcome.CANCELLED);
+            case FAILED -> Optional.of(Outcome.FAILED);
+            case COMPLETE -> Optional.of(made(job, Outcome.GOOD, Outcome.GOOD_AT_BOTH));
+            case COMPLETE_WITH_WARNINGS ->
+                    Optional.of(made(job, Outcome.WARNED, Outcome.WARNED_AT_BOTH));
+        };
+    }
+
+    private static boolean wasRefused(JobRecord restore) {
+        return REFUSAL.matcher(restore.message()).find();
+    }
+
+    private static Outcome made(JobRecord job, Outcome atOne, Outcome atBoth) {
+        if (job.row().filter(JobRecord::isWhole).isEmpty()) {
+            return Outcome.FAILED;
+        }
+        return job.isProtected() ? atBoth : atOne;
+    }
+
+    static HistoryRun of(JobRecord job, Outcome outcome) {
+        return run(ClientOwnership.sourceOf(job), job.id(), job.openedMicros(), outcome)
+                .setStoredBytes(job.kind().equals("backup") ? job.totals().bytesStored() : 0)
+                .setMillis(Math.max(1, job.workMillis()))
+                .setBytes(job.totals().sourceBytes())
+                .build();
+    }
+
+    private static HistoryRun.Builder run(UUID client, UUID job, long micros, Outcome outcome) {
+        return HistoryRun.newBuilder()
+                .setClient(client.toString())
+                .setJob(job.toString())
+                .setMicros(micros)
+                .setOutcome(outcome);
+    }
+
+    /**
+     * The starts whose time ran out after one moment and until another, and that have no job, each under the id that its job would have. Nothing
+     * is said of the time before a client's plan last changed, nor of that whose jobs are forgotten.
+     */
+    static Stream<HistoryRun> missed(StateQueries record, Instant after, Instant until) {
+        ClusterState state = record.state();
+        Instant known =
+                Instant.ofEpochMilli(
+                        state.keepsJobsFrom().map(JobRecord::openedMicros).orElse(0L) / 1000);
+        Instant from = known.isAfter(after) ? known : after;
+        Map<String, List<Instant>> starts = new HashMap<>();
+        return record.clients().stream()
+                .filter(client -> !client.view().retired())
+                .flatMap(client ->
+                        missed(
+                                record,
+                                client,
+                                starts.computeIfAbsent(
+                                        client.view().group(),
+                                        _ ->
+                                                JobScheduler.schedule(record, client)
+                                                        .map(s ->
+                                                                starts(
+                                                                        record, s, known, from,
+                                                                        until))
+                                                        .orElse(List.of()))));
+    }
+
+    private static Stream<HistoryRun> missed(
+            StateQueries record, StateQueries.Client client, List<Instant> starts) {
+        long planned = starts.isEmpty() ? 0 : plannedMicros(record, client);
+        return starts.stream()
+                .map(Instant::toEpochMilli)
+                .filter(due -> due * 1000 > planned)
+                .map(due -> JobScheduler.jobId(client.id(), due))
+                .filter(job -> record.state().job(job).isEmpty())
+                .map(job ->
+                        run(client.id(), job, Uuid7.epochMillis(job) * 1000, Outcome.MISSED)
+                                .build());
+    }
+
+    /** Those for which clients have stopped waiting within that time, and that are later than {@code known}. */
+    private static List<Instant> starts(
+            StateQueries record,
+            ScheduleResource schedule,
+            Instant known,
+            Instant after,
+            Instant until) {
+        Stream<Instant> later =
+                Stream.iterate(
+                                JobScheduler.due(schedule, after, until),
+                                Optional::isPresent,
+                                last -> JobScheduler.due(schedule, last.orElseThrow(), until))
+                        .map(Optional::orElseThrow);
+        return Stream.concat(JobScheduler.newest(schedule, known, after).stream(), later)
+                .filter(start -> {
+                    Instant over = BackupStartTimes.over(record, schedule, start);
+                    return over.isAfter(after) && !over.isAfter(until);
+                })
+                .toList();
+    }
+
+    private static long plannedMicros(StateQueries record, StateQueries.Client client) {
+        ClusterState state = record.state();
+        return Stream.of(
+                        state.resource(client.id()),
+                        state.resource(Resource.Type.GROUP, client.view().group()),
+                        state.resource(Resource.Type.SCHEDULE, record.group(client).schedule()))
+                .flatMap(Optional::stream)
+                .mapToLong(r -> state.replannedMicros(r.resource().id()))
+                .reduce(BackupFreshness.addedMicros(client.id()), Math::max);
+    }
+}

@@ -1,0 +1,214 @@
+package io.holdfast.node.history;
+
+import io.holdfast.catalog.CatalogDatabase;
+import io.holdfast.catalog.CatalogHistory;
+import io.holdfast.catalog.proto.v1.HistoryRun;
+import io.holdfast.catalog.proto.v1.StoreFill;
+import io.holdfast.node.api.StatusView;
+import io.holdfast.node.state.PeerClients;
+import io.holdfast.node.state.StateQueries;
+import io.holdfast.node.view.HealthChecks;
+import io.holdfast.replication.state.ClusterState;
+import io.holdfast.replication.state.JobRecord;
+import io.holdfast.standard.Endpoint;
+import io.holdfast.standard.Site;
+import io.holdfast.transport.wire.RemoteException;
+import java.time.Duration;
+import java.time.Instant;
+import java.time.InstantSource;
+import java.util.ArrayList;
+import java.util.Collections;
+import java.util.HashMap;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.TreeMap;
+import java.util.UUID;
+import java.util.function.Function;
+import java.util.function.Supplier;
+import java.util.stream.Gatherers;
+import java.util.stream.Stream;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Writes backup outcomes, and daily store usage, to every catalog database of both sites. Runs on the
+ * active leader, and keeps nothing that must outlive it: a new one tells all that the record has again, which changes
+ * nothing where it is known. A database that is new, or was silent, exchanges the days that differ with the others.
+ *
+ * <p>A round in which the record has changed looks at its jobs once. Any other does nothing, but for one small call to
+ * each database and store, and a look at the schedules, every minute. For one thread, and one time of leading.
+ */
+public final class HistoryWriter {
+    private static final Logger LOG = LoggerFactory.getLogger(HistoryWriter.class);
+    private static final Duration LOOK = Duration.ofMinutes(1);
+
+    /** How far back a new leader looks for starts that nobody made. */
+    private static final Duration BACK = Duration.ofDays(35);
+
+    private final Supplier<ClusterState> record;
+    private final Function<Endpoint, CatalogHistory> catalogs;
+    private final Supplier<List<StatusView.Store>> stores;
+    private final InstantSource clock;
+
+    /** The databases that have all that was told, with their incarnations. */
+    private final Map<Endpoint, String> level = new LinkedHashMap<>();
+
+    /** Of each store, the last day on which it was noted. */
+    private final Map<String, Long> filled = new HashMap<>();
+
+    private Map<UUID, HistoryRun.Outcome> told = Map.of();
+    private List<JobRecord> toldJobs = List.of();
+    private Instant missedUntil = Instant.EPOCH;
+    private Instant looked = Instant.EPOCH;
+
+    /** @param stores asks the stores of both sites how full they are */
+    public HistoryWriter(
+            Supplier<ClusterState> record,
+            Function<Endpoint, CatalogHistory> catalogs,
+            Supplier<List<StatusView.Store>> stores,
+            InstantSource clock) {
+        this.record = record;
+        this.catalogs = catalogs;
+        this.stores = stores;
+        this.clock = clock;
+    }
+
+    /** Every catalog database, those of one site first. */
+    static List<Endpoint> databases(StateQueries record, Site first) {
+        return Stream.of(first, first.peer())
+                .flatMap(site -> PeerClients.at(record, record.catalogAddresses(), site).stream())
+                .distinct()
+                .toList();
+    }
+
+    /** One round; blocks. */
+    public void round() {
+        StateQueries lookup = StateQueries.in(record.get());
+        Instant now = clock.instant();
+        boolean looks = level.isEmpty() || Duration.between(looked, now).abs().compareTo(LOOK) >= 0;
+        if (looks) {
+            looked = now;
+            List<Endpoint> all = databases(lookup, lookup.state().epoch().site());
+
+            level.keySet().retainAll(all);
+            all.forEach(at -> welcome(at, now));
+        }
+        if (level.isEmpty()) {
+            return;
+        }
+        tellJobs(lookup.state().jobs());
+        if (looks) {
+            tellMissed(lookup, now);
+            tellFills(now);
+        }
+    }
+
+    /** Makes a database level, unless it is. */
+    private void welcome(Endpoint at, Instant now) {
+        String known = level.remove(at);
+        try {
+            CatalogHistory database = catalogs.apply(at);
+            String incarnation = database.incarnation();
+            if (!incarnation.equals(known)) {
+                if (level.isEmpty()) {
+                    told = Map.of();
+                    toldJobs = List.of();
+                    missedUntil = now.minus(BACK);
+                }
+                for (Endpoint other : level.keySet()) {
+                    exchange(database, catalogs.apply(other), now);
+                }
+            }
+            level.put(at, incarnation);
+        } catch (RemoteException e) {
+            LOG.debug("The history of catalog {} is not level: {}", at, e.getMessage());
+        }
+    }
+
+    private static void exchange(CatalogHistory one, CatalogHistory other, Instant now)
+            throws RemoteException {
+        give(one, other, now);
+        give(other, one, now);
+    }
+
+    private static void give(CatalogHistory from, CatalogHistory to, Instant now)
+            throws RemoteException {
+        Map<Long, Long> there = to.digests(0);
+        for (var day : new TreeMap<>(from.digests(0)).reversed().entrySet()) {
+            if (!day.getValue().equals(there.get(day.getKey()))) {
+                List<HistoryRun> runs = from.runs(day.getKey(), HistoryRun.getDefaultInstance());
+                while (!runs.isEmpty()) {
+                    to.addHistory(runs, List.of());
+                    runs = from.runs(day.getKey(), runs.getLast());
+                }
+            }
+        }
+        for (List<StoreFill> fills :
+                batches(from.fills(CapacityForecaster.firstDay(now)).stream()).toList()) {
+            to.addHistory(List.of(), fills);
+        }
+    }
+
+    private void tellJobs(List<JobRecord> jobs) {
+        if (jobs.equals(toldJobs)) {
+            return;
+        }
+        Map<UUID, HistoryRun.Outcome> now = HashMap.newHashMap(jobs.size());
+        List<HistoryRun> news = new ArrayList<>();
+        for (JobRecord job : jobs.reversed()) {
+            HistoryRunExtractor.outcome(job)
+                    .ifPresent(outcome -> {
+                        now.put(job.id(), outcome);
+                        if (told.get(job.id()) != outcome) {
+                            news.add(HistoryRunExtractor.of(job, outcome));
+                        }
+                    });
+        }
+        batches(news.stream()).forEach(runs -> tell(runs, List.of()));
+        told = now;
+        toldJobs = jobs;
+    }
+
+    private void tellMissed(StateQueries lookup, Instant now) {
+        Instant until = now.minus(HealthChecks.LATE);
+        Instant after = Collections.max(List.of(missedUntil, now.minus(BACK)));
+        batches(HistoryRunExtractor.missed(lookup, after, until))
+                .forEach(runs -> tell(runs, List.of()));
+        missedUntil = until;
+    }
+
+    private void tellFills(Instant now) {
+        long micros = now.toEpochMilli() * 1000;
+        long today = CatalogHistory.day(micros);
+        for (StatusView.Store store : stores.get()) {
+            if (store.reachable() && !Objects.equals(filled.put(store.endpoint(), today), today)) {
+                tell(
+                        List.of(),
+                        List.of(
+                                StoreFill.newBuilder()
+                                        .setStore(store.endpoint())
+                                        .setMicros(micros)
+                                        .setUsedBytes(store.packBytes())
+                                        .build()));
+            }
+        }
+    }
+
+    /** Whoever does not take it is level no more; when nobody is, all is told again. */
+    private void tell(List<HistoryRun> runs, List<StoreFill> fills) {
+        for (Endpoint at : List.copyOf(level.keySet())) {
+            try {
+                catalogs.apply(at).addHistory(runs, fills);
+            } catch (RemoteException e) {
+                LOG.info("Catalog {} gets its history later: {}", at, e.getMessage());
+                level.remove(at);
+            }
+        }
+    }
+
+    private static <T> Stream<List<T>> batches(Stream<T> all) {
+        return all.gather(Gatherers.windowFixed(CatalogDatabase.MAX_BATCH));
+    }
+}

@@ -1,0 +1,230 @@
+package io.holdfast.node.history;
+
+import io.holdfast.node.api.JobSearchApi;
+import io.holdfast.node.api.JobSearchApi.Found;
+import io.holdfast.node.api.JobSearchApi.Hour;
+import io.holdfast.node.api.JobSearchApi.Row;
+import io.holdfast.node.api.JobSearchApi.Search;
+import io.holdfast.node.api.JobView;
+import io.holdfast.node.api.Moment;
+import io.holdfast.node.jobs.JobDrainPlanner;
+import io.holdfast.node.jobs.JobPlanner;
+import io.holdfast.node.state.StateQueries;
+import io.holdfast.node.view.ApiViews;
+import io.holdfast.replication.state.ClusterState;
+import io.holdfast.replication.state.JobRecord;
+import io.holdfast.replication.state.JobState;
+import io.holdfast.standard.CatalogRecord;
+import io.holdfast.standard.Letters;
+import io.holdfast.standard.Source;
+import java.util.ArrayList;
+import java.util.Comparator;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Optional;
+import java.util.Set;
+import java.util.UUID;
+import java.util.function.Predicate;
+import java.util.function.Supplier;
+import java.util.stream.IntStream;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Searches and counts the jobs in the cluster state. Pure; a search among all clients looks at the time of each job, and further at those
+ * that are in time.
+ */
+public final class JobQueries {
+    private static final long HOUR_MICROS = 3_600_000_000L;
+    private static final int HOURS = 24;
+    private static final Comparator<JobRecord> BY_TIME =
+            Comparator.comparingLong(JobRecord::openedMicros);
+
+    private final ClusterState state;
+    private final Set<UUID> lost;
+    private final Predicate<JobRecord> proven;
+    private final Map<UUID, String> names = new HashMap<>();
+
+    /** @param proven whether a job's piece may be shown at both sites */
+    public JobQueries(ClusterState state, Predicate<JobRecord> proven) {
+        this.state = state;
+        this.lost = state.lostPieces();
+        this.proven = proven;
+    }
+
+    /**
+     * Searches.
+     *
+     * @param visible whose jobs count at all
+     * @param running how far the running jobs are; asked only when one is shown
+     */
+    public Found search(
+            Search search,
+            Predicate<UUID> visible,
+            Supplier<Map<UUID, JobView.Progress>> running,
+            long nowMicros) {
+        long firstHour = nowMicros / HOUR_MICROS - HOURS + 1;
+        int[] begun = new int[HOURS];
+        int[] failed = new int[HOURS];
+        Map<String, Integer> outcomes = new HashMap<>();
+        List<JobRecord> matching = new ArrayList<>();
+        long oldest = Math.min(search.from(), firstHour * HOUR_MICROS);
+        Predicate<JobRecord> wanted = about(search, visible);
+        for (JobRecord job :
+                search.client() == null
+                        ? state.jobs()
+                        : state.jobsOf(StateQueries.in(state).client(search.client()).id())) {
+            if ((job.openedMicros() < oldest && !runs(job)) || !wanted.test(job)) {
+                continue;
+            }
+            String outcome = outcome(job);
+            long hour = job.openedMicros() / HOUR_MICROS - firstHour;
+            if (hour >= 0 && hour < HOURS) {
+                begun[(int) hour]++;
+                failed[(int) hour] += outcome.equals("failed") ? 1 : 0;
+            }
+            if (isInTime(search, job)) {
+                outcomes.merge(outcome, 1, Integer::sum);
+                if (search.outcome() == null || search.outcome().equals(outcome)) {
+                    matching.add(job);
+                }
+            }
+        }
+        matching.sort(Comparator.comparing(JobQueries::runs).thenComparing(BY_TIME));
+        List<JobRecord> page =
+                matching.reversed().stream()
+                        .skip(Math.max(0, search.skip()))
+                        .limit(JobSearchApi.PAGE)
+                        .toList();
+        Map<UUID, JobView.Progress> heard =
+                page.stream().anyMatch(JobQueries::runs) ? running.get() : Map.of();
+        return new Found(
+                page.stream().map(job -> row(job, heard.get(job.id()))).toList(),
+                matching.size(),
+                outcomes,
+                IntStream.range(0, HOURS)
+                        .mapToObj(i ->
+                                new Hour(
+                                        Moment.of((firstHour + i) * HOUR_MICROS),
+                                        begun[i],
+                                        failed[i]))
+                        .toList(),
+                state.keepsJobsFrom()
+                        .map(JobRecord::openedMicros)
+                        .filter(since -> since > search.from())
+                        .map(Moment::of)
+                        .orElse(null));
+    }
+
+    private Predicate<JobRecord> about(Search search, Predicate<UUID> visible) {
+        String text =
+                Objects.requireNonNullElse(search.text(), "").strip().transform(Letters::lower);
+        Map<UUID, Boolean> seen = new HashMap<>();
+        return job ->
+                (search.kind() == null || search.kind().equals(job.kind()))
+                        && seen.computeIfAbsent(job.client(), visible::test)
+                        && (text.isEmpty()
+                                || (name(job) + " " + job.id() + " " + message(job))
+                                        .transform(Letters::lower)
+                                        .contains(text));
+    }
+
+    private static boolean isInTime(Search search, JobRecord job) {
+        boolean begun = job.openedMicros() >= search.from();
+        return search.until() == null
+                ? begun || runs(job)
+                : begun && job.openedMicros() < search.until();
+    }
+
+    private static boolean runs(JobRecord job) {
+        return job.state() == JobState.OPEN;
+    }
+
+    private String name(JobRecord job) {
+        return names.computeIfAbsent(job.client(), id -> ApiViews.clientName(state, id));
+    }
+
+    /** That of a restore may name files, which are not for everybody who sees the job. */
+    private String message(JobRecord job) {
+        return job.kind().equals("backup") ? JobDrainPlanner.shown(state, job) : "";
+    }
+
+    private String outcome(JobRecord job) {
+        return switch (job.state()) {
+            case OPEN -> "running";
+            case FAILED -> "failed";
+            case CANCELLED -> "cancelled";
+            case CHECKPOINTED -> job.kind().equals("backup") ? "moved" : "cancelled";
+            case COMPLETE, COMPLETE_WITH_WARNINGS ->
+                    job.row().map(piece -> fate(job, piece)).orElse("done");
+        };
+    }
+
+    private String fate(JobRecord job, CatalogRecord piece) {
+        if (!JobRecord.isWhole(piece) || lost.contains(job.id())) {
+            return "failed";
+        }
+        if (job.isExpired()) {
+            return "expired";
+        }
+        return proven.test(job) && state.keeper(piece.piece()).isEmpty()
+                ? "both-sites"
+                : "one-site";
+    }
+
+    /** One job, with what the leader has {@code heard} of it while it runs. */
+    public Row row(JobRecord job, JobView.@Nullable Progress heard) {
+        return new Row(
+                job.id(),
+                JobPlanner.isDryRun(job.job()) ? "dry run" : job.kind(),
+                job.level(),
+                name(job),
+                outcome(job),
+                Moment.of(job.openedMicros()),
+                lost.contains(job.id()) ? "Its data was lost with the store" : message(job),
+                job.totals().warnings(),
+                runs(job) ? heard : ApiViews.totals(job),
+                runs(job) && heard != null ? part(job, heard).orElse(null) : null);
+    }
+
+    /** A job that has outgrown its yardstick has none. */
+    private Optional<Double> part(JobRecord job, JobView.Progress heard) {
+        return yardstick(job)
+                .map(JobRecord::totals)
+                // Of a few files, one may take all the time.
+                .filter(whole -> !job.level().equals("incremental") || whole.files() >= 100)
+                .map(whole ->
+                        job.level().equals("incremental")
+                                ? (double) heard.files() / whole.files()
+                                : (double) heard.bytesRead() / whole.sourceBytes())
+                .filter(part -> part >= 0 && part < 1);
+    }
+
+    /** Of a backup the one before, of the same sources; of a whole restore the backup that it reads. */
+    private Optional<JobRecord> yardstick(JobRecord job) {
+        if (job.kind().equals("backup")) {
+            return state.jobsOf(job.client()).stream()
+                    .filter(other -> other.row().isPresent() && source(other).equals(source(job)))
+                    .findFirst();
+        }
+        return JobPlanner.pieceOf(job.job())
+                .filter(_ -> JobPlanner.writesWholePiece(job.job()))
+                .flatMap(piece -> JobPlanner.makerOf(state, piece));
+    }
+
+    private static String source(JobRecord job) {
+        return Source.place(job.job().pairs().getFirst().input());
+    }
+
+    /** How many jobs of its client and kind have failed in a row, up to this one. */
+    public int failures(JobRecord job) {
+        return (int)
+                state.jobsOf(job.client()).stream()
+                        .filter(other ->
+                                other.kind().equals(job.kind())
+                                        && other.openedMicros() <= job.openedMicros())
+                        .takeWhile(other -> outcome(other).equals("failed"))
+                        .count();
+    }
+}

@@ -1,0 +1,220 @@
+package io.holdfast.node.history;
+
+import com.google.common.util.concurrent.Uninterruptibles;
+import io.holdfast.catalog.CatalogDatabase;
+import io.holdfast.catalog.CatalogHistory;
+import io.holdfast.catalog.proto.v1.HistoryRun;
+import io.holdfast.node.api.ApiException;
+import io.holdfast.node.api.FeedApi;
+import io.holdfast.node.api.OwnerApi;
+import io.holdfast.node.init.SealingKey;
+import io.holdfast.node.state.ClientOwnership;
+import io.holdfast.node.state.OwnerPortalData;
+import io.holdfast.node.state.StateQueries;
+import io.holdfast.replication.state.ClusterState;
+import io.holdfast.replication.state.VersionedResource;
+import io.holdfast.standard.Endpoint;
+import io.holdfast.standard.OwnerResource;
+import io.holdfast.standard.Resource;
+import io.holdfast.transport.wire.RemoteException;
+import java.nio.ByteBuffer;
+import java.time.Duration;
+import java.time.InstantSource;
+import java.util.ArrayList;
+import java.util.Base64;
+import java.util.Comparator;
+import java.util.HashMap;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.concurrent.Semaphore;
+import java.util.function.Function;
+import java.util.function.Supplier;
+import java.util.regex.Pattern;
+import java.util.stream.Collectors;
+import java.util.stream.IntStream;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Feeds portals with the runs in the catalogs' history (ADR 27). Each database numbers the runs as it learns of them, and a cursor
+ * has the last number of each database of both sites: so it outlives a leader, an epoch and a site, and misses nothing however
+ * long a portal was away. Thread-safe; blocks. One question at a time, so that a portal's thief keeps no catalog from its work.
+ */
+public final class PortalJobFeed implements FeedApi {
+    private static final Duration PATIENCE = Duration.ofSeconds(10);
+    private static final int MOST_DATABASES = 64;
+    private static final Pattern PLACE = Pattern.compile("([\\w-]{22})\\.(\\d{1,18})");
+
+    private final Supplier<ClusterState> record;
+    private final Function<Endpoint, CatalogHistory> catalogs;
+    private final SealingKey seal;
+    private final InstantSource clock;
+    private final Semaphore turn = new Semaphore(1, true);
+
+    /** Used by who has the turn. */
+    private @Nullable Known known;
+
+    /** @param of the very lists of resources that it was made of */
+    private record Known(
+            List<? extends List<VersionedResource>> of,
+            Roster roster,
+            Map<String, Followed> byClient) {}
+
+    /** @param seal that all nodes have */
+    public PortalJobFeed(
+            Supplier<ClusterState> record,
+            Function<Endpoint, CatalogHistory> catalogs,
+            SealingKey seal,
+            InstantSource clock) {
+        this.record = record;
+        this.catalogs = catalogs;
+        this.seal = seal;
+        this.clock = clock;
+    }
+
+    /** What the feed calls a client or a job. */
+    public static long opaque(SealingKey seal, Object id) {
+        return ByteBuffer.wrap(Base64.getUrlDecoder().decode(seal.mark("feed " + id))).getLong();
+    }
+
+    private <T> T inTurn(Function<StateQueries, T> answer) {
+        if (!Uninterruptibles.tryAcquireUninterruptibly(turn, PATIENCE)) {
+            throw new ApiException(
+                    ApiException.Kind.UNAVAILABLE,
+                    "This node is busy with another portal",
+                    "Ask again later");
+        }
+        try {
+            StateQueries lookup = StateQueries.in(record.get());
+            var _ = lookup.mbr(); // refuses while this node has no record: that is not a cluster
+            // without owners
+            return answer.apply(lookup);
+        } finally {
+            turn.release();
+        }
+    }
+
+    @Override
+    public Roster roster() {
+        return inTurn(lookup -> known(lookup.state()).roster());
+    }
+
+    @SuppressWarnings("ReferenceEquality") // a list that has changed is another one
+    private Known known(ClusterState state) {
+        List<? extends List<VersionedResource>> of =
+                Stream.of(Resource.Type.CLIENT, Resource.Type.OWNER, Resource.Type.OWNER_NOTE)
+                        .map(state::resources)
+                        .toList();
+        Known before = known;
+        if (before != null
+                && IntStream.range(0, of.size()).allMatch(i -> of.get(i) == before.of().get(i))) {
+            return before;
+        }
+        Map<String, Followed> byClient = new HashMap<>();
+        for (VersionedResource one : state.resources(Resource.Type.OWNER)) {
+            OwnerResource owner = ClientOwnership.read(one);
+            int days = 366 * keepYears(state, owner);
+            ClientOwnership.clientsOfOwner(state, owner.name())
+                    .forEach(client ->
+                            byClient.put(
+                                    client.toString(), new Followed(opaque(seal, client), days)));
+        }
+        List<Followed> all =
+                byClient.values().stream()
+                        .sorted(Comparator.comparingLong(Followed::system))
+                        .toList();
+        Known now = new Known(of, new Roster(seal.mark("roster " + all), all), byClient);
+        known = now;
+        return now;
+    }
+
+    private static int keepYears(ClusterState state, OwnerResource owner) {
+        return owner.people().stream()
+                .flatMap(person -> state.resource(Resource.Type.ACCOUNT, person).stream())
+                .mapToInt(account ->
+                        OwnerPortalData.settings(state, account.resource()).settings().keepYears())
+                .max()
+                .orElse(OwnerApi.Settings.DEFAULT.keepYears());
+    }
+
+    @Override
+    public Page runs(Ask ask) {
+        return inTurn(lookup -> page(lookup, known(lookup.state()), ask));
+    }
+
+    private Page page(StateQueries lookup, Known systems, Ask ask) {
+        String roster = systems.roster().digest();
+        Long wanted = ask.system();
+        List<String> only =
+                wanted == null
+                        ? List.of()
+                        : systems.byClient().entrySet().stream()
+                                .filter(one -> one.getValue().system() == wanted)
+                                .map(Map.Entry::getKey)
+                                .toList();
+        if (wanted != null && only.isEmpty()) {
+            return new Page(List.of(), ask.cursor(), false, roster);
+        }
+        Map<String, Long> before = places(ask.cursor());
+        Map<String, Long> after = new LinkedHashMap<>();
+        List<Run> runs = new ArrayList<>();
+        boolean more = false;
+        boolean silent = false;
+        for (Endpoint at : HistoryWriter.databases(lookup, lookup.state().epoch().site())) {
+            try {
+                CatalogHistory database = catalogs.apply(at);
+                String name = seal.mark("database " + database.incarnation());
+                long seq = before.getOrDefault(name, 0L);
+                List<HistoryRun> some = database.runsAfter(seq, only);
+                some.forEach(run -> told(run, systems).ifPresent(runs::add));
+                after.put(name, some.isEmpty() ? seq : some.getLast().getSeq());
+                more |= some.size() == CatalogDatabase.MAX_BATCH;
+            } catch (RemoteException e) {
+                silent = true;
+            }
+        }
+        if (after.isEmpty()) {
+            throw new ApiException(
+                    ApiException.Kind.UNAVAILABLE, "No catalog answers", "Ask again later");
+        }
+        if (silent) {
+            before.forEach(after::putIfAbsent); // it goes on there when it is back
+        }
+        return new Page(
+                runs,
+                after.entrySet().stream()
+                        .limit(MOST_DATABASES)
+                        .map(place -> place.getKey() + "." + place.getValue())
+                        .collect(Collectors.joining(",")),
+                more,
+                roster);
+    }
+
+    /** What is no place of a database counts as its beginning. */
+    private static Map<String, Long> places(String cursor) {
+        Map<String, Long> places = new LinkedHashMap<>();
+        PLACE.matcher(cursor)
+                .results()
+                .limit(MOST_DATABASES)
+                .forEach(place -> places.put(place.group(1), Long.parseLong(place.group(2))));
+        return places;
+    }
+
+    private Optional<Run> told(HistoryRun run, Known systems) {
+        long day = CatalogHistory.day(run.getMicros());
+        return Optional.ofNullable(systems.byClient().get(run.getClient()))
+                .filter(system ->
+                        day >= CatalogHistory.day(clock.millis() * 1000) - system.keepDays())
+                .map(system ->
+                        new Run(
+                                system.system(),
+                                opaque(seal, run.getJob()),
+                                day,
+                                Outcome.valueOf(run.getOutcome().name()),
+                                run.getMillis(),
+                                run.getBytes(),
+                                run.getStoredBytes()));
+    }
+}

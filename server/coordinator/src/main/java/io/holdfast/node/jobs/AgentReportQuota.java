@@ -1,0 +1,59 @@
+package io.holdfast.node.jobs;
+
+import io.holdfast.replication.state.ClusterState;
+import io.holdfast.replication.state.JobRecord;
+import io.holdfast.standard.ClientResource;
+import java.util.Map;
+import java.util.TreeMap;
+import java.util.UUID;
+import java.util.stream.Collectors;
+
+/**
+ * Limits the space that the reports of one client's agent take in the cluster state. Each report is bounded ({@link AgentReportLimits}),
+ * but every node keeps thousands of them in memory, several times over while it writes a snapshot. Once a client has used up its share, a
+ * few lines of each further report are kept, until the record has forgotten its older jobs. Pure.
+ */
+final class AgentReportQuota {
+    /** Of all jobs of a client, in characters; those of a usual one have next to none. */
+    static final int MOST_CHARS = 4 << 20;
+
+    /** For the log of a job of which something was left out. */
+    static final String CUT =
+            "The reports of this client's agent have used up its share of the cluster's record, which keeps only a part of this one";
+
+    private static final int FEW_CHARS = 200;
+
+    private AgentReportQuota() {}
+
+    static boolean isUsedUp(ClusterState state, UUID client) {
+        return state.jobsOf(client).stream().mapToLong(AgentReportQuota::chars).sum() > MOST_CHARS;
+    }
+
+    private static long chars(JobRecord job) {
+        long chars = job.message().length();
+        if (job.row().isPresent()) {
+            for (String field : MissingSourceDetector.FIELDS) {
+                chars += job.row().get().optional().getOrDefault(field, "").length();
+            }
+        }
+        return chars;
+    }
+
+    /** What is kept of {@link MissingSourceDetector#fields} beyond the share. A backup that lacks something still does. */
+    static Map<String, String> few(JobRecord job, Map<String, String> fields) {
+        Map<String, String> few = new TreeMap<>(fields);
+        few.replaceAll((field, lines) -> {
+            if (lines.length() <= FEW_CHARS) {
+                return lines;
+            }
+            return field.equals(JobRecord.LACKS)
+                    ? MissingSourceDetector.sources(job).stream()
+                            .filter(source ->
+                                    lines.lines()
+                                            .anyMatch(path -> ClientResource.isIn(path, source)))
+                            .collect(Collectors.joining("\n"))
+                    : lines.substring(0, Math.max(0, lines.lastIndexOf('\n', FEW_CHARS)));
+        });
+        return few;
+    }
+}

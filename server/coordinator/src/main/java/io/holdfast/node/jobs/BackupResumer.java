@@ -1,0 +1,65 @@
+package io.holdfast.node.jobs;
+
+import io.holdfast.node.api.ApiException;
+import io.holdfast.node.state.ClusterStateStore;
+import io.holdfast.node.state.StateQueries;
+import io.holdfast.node.state.StateQueries.Client;
+import io.holdfast.replication.state.ClusterState;
+import io.holdfast.replication.state.JobRecord;
+import io.holdfast.replication.state.StateCommand;
+import java.util.Map;
+import java.util.UUID;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.function.BiConsumer;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Opens the successors of the backups that a switchover has stopped. Runs on the active leader, again and
+ * again: a successor that cannot be opened yet is tried in the next round. Cost of an idle round: a walk over
+ * the jobs of the record.
+ */
+public final class BackupResumer {
+    private static final Logger LOG = LoggerFactory.getLogger(BackupResumer.class);
+
+    private final ClusterStateStore log;
+    private final JobRunner jobs;
+    private final BiConsumer<StateQueries, Client> mayBegin;
+    private final Map<UUID, String> told = new ConcurrentHashMap<>();
+
+    /** @param mayBegin throws an ApiException where the ack policy forbids a client's backup now */
+    public BackupResumer(
+            ClusterStateStore log, JobRunner jobs, BiConsumer<StateQueries, Client> mayBegin) {
+        this.log = log;
+        this.jobs = jobs;
+        this.mayBegin = mayBegin;
+    }
+
+    /** Opens those that are due, and follows whatever was opened without this node knowing it. */
+    public void round() {
+        jobs.followAll();
+        jobs.endOverdue();
+        ClusterState state = log.state();
+        StateQueries lookup = StateQueries.in(state);
+        for (JobRecord job : JobDrainPlanner.due(state)) {
+            try {
+                open(lookup, job, lookup.client(job.client()).orElseThrow());
+            } catch (ApiException e) {
+                String why = String.valueOf(e.getMessage());
+                if (!why.equals(told.put(job.id(), why))) {
+                    LOG.warn("What goes on with job {} is not opened yet: {}", job.id(), why);
+                }
+            }
+        }
+    }
+
+    private void open(StateQueries lookup, JobRecord job, Client client) {
+        mayBegin.accept(lookup, client);
+        StateCommand.JobOpened next = JobDrainPlanner.successor(lookup, job, client);
+        UUID id = next.job().id();
+        log.submit(next, id);
+        told.remove(job.id());
+        LOG.info("Job {} goes on as job {}", job.id(), id);
+        jobs.follow(id);
+    }
+}

@@ -1,0 +1,178 @@
+package io.holdfast.node.jobs;
+
+import io.holdfast.node.state.StateQueries;
+import io.holdfast.node.state.StateQueries.Client;
+import io.holdfast.replication.state.JobRecord;
+import io.holdfast.replication.state.JobState;
+import io.holdfast.standard.ScheduleResource;
+import io.holdfast.standard.Uuid7;
+import java.nio.charset.StandardCharsets;
+import java.time.Duration;
+import java.time.Instant;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.UUID;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Computes when each client's backup is due, for one cluster state and one moment. Pure; for one thread.
+ *
+ * <p>In a window, a critical client's turn comes when it opens. Any other has a fixed moment in the first three quarters, made
+ * of its id: the same each night, whoever else is added. The last quarter is for those that limits have held back.
+ */
+public final class BackupStartTimes {
+    private final StateQueries lookup;
+    private final Instant now;
+    private final Map<String, Optional<Plan>> plans = new HashMap<>();
+    private final Map<List<?>, Optional<Instant>> starts = new HashMap<>();
+
+    /** The id from which on the record has all jobs, where it has forgotten some. */
+    private final Optional<UUID> keptFrom;
+
+    private @Nullable Long lastActiveMicros;
+
+    /** A group's schedule, and the window that is open now: when it has opened. */
+    private record Plan(ScheduleResource schedule, Optional<Instant> open, Instant next) {}
+
+    /** As of a moment. */
+    public BackupStartTimes(StateQueries lookup, Instant now) {
+        this.lookup = lookup;
+        this.now = now;
+        this.keptFrom = lookup.state().keepsJobsFrom().map(JobRecord::id);
+    }
+
+    private Optional<Plan> plan(Client client) {
+        return plans.computeIfAbsent(
+                client.view().group(),
+                _ ->
+                        JobScheduler.schedule(lookup, client)
+                                .map(s ->
+                                        new Plan(
+                                                s,
+                                                s.window()
+                                                        .flatMap(_ -> newest(s, now))
+                                                        .filter(opened ->
+                                                                now.isBefore(closes(s, opened))),
+                                                s.cron().next(now.atZone(s.zone())).toInstant())));
+    }
+
+    private Optional<Instant> newest(ScheduleResource schedule, Instant until) {
+        return starts.computeIfAbsent(
+                List.of(schedule.name(), until),
+                _ -> JobScheduler.newest(schedule, Instant.EPOCH, until));
+    }
+
+    /** The newest start of a client's schedule. */
+    Optional<Instant> newest(Client client) {
+        return plan(client).flatMap(plan -> newest(plan.schedule(), now));
+    }
+
+    /** When the window of a client opened, while it is open. */
+    Optional<Instant> open(Client client) {
+        return plan(client).flatMap(Plan::open);
+    }
+
+    /** The opening of a window that is open, and in which the client has not had its turn. */
+    Optional<Instant> owed(Client client) {
+        return open(client)
+                .filter(opened -> opened.isAfter(added(client)) && !wasStarted(client, opened));
+    }
+
+    /** When a client was added, as its id says. */
+    static Instant added(Client client) {
+        return Instant.ofEpochMilli(
+                client.id().version() == 7 ? Uuid7.epochMillis(client.id()) : 0);
+    }
+
+    /** Whether a start has its job. Where the record may have forgotten that, a good backup since then says so. */
+    boolean wasStarted(Client client, Instant start) {
+        UUID job = JobScheduler.jobId(client.id(), start.toEpochMilli());
+        return lookup.state().job(job).isPresent()
+                || (keptFrom.filter(first -> job.compareTo(first) < 0).isPresent()
+                        && lookup.state().backedMicros(client.id()).orElse(0L)
+                                >= start.toEpochMilli() * 1000);
+    }
+
+    /** The earliest moment of a client's backup for one start of its schedule. */
+    static Instant turn(ScheduleResource schedule, UUID client, boolean critical, Instant start) {
+        if (schedule.window().isEmpty() || critical) {
+            return start;
+        }
+        long spread =
+                Math.max(1, Duration.between(start, closes(schedule, start)).toSeconds() * 3 / 4);
+        long hash =
+                UUID.nameUUIDFromBytes(client.toString().getBytes(StandardCharsets.UTF_8))
+                        .getLeastSignificantBits();
+        return start.plusSeconds(Math.floorMod(hash, spread));
+    }
+
+    private static Instant closes(ScheduleResource schedule, Instant opened) {
+        return schedule.window().orElseThrow().end(opened.atZone(schedule.zone())).toInstant();
+    }
+
+    /** The earliest moment of a client's next scheduled backup. */
+    public Optional<Instant> next(Client client) {
+        return plan(client)
+                .map(plan ->
+                        turn(
+                                plan.schedule(),
+                                client.id(),
+                                client.view().critical(),
+                                owed(client).orElse(plan.next())))
+                .map(turn -> turn.isBefore(now) ? now : turn);
+    }
+
+    /** The newest start, at least {@code late} ago, for which a client should have a backup: one that it still waits for does not count. */
+    public Optional<Instant> judged(Client client, Duration late) {
+        return plan(client)
+                .flatMap(plan ->
+                        newest(plan.schedule(), now.minus(late))
+                                .flatMap(start ->
+                                        waits(client, plan, start, late)
+                                                ? newest(plan.schedule(), start.minusMillis(1))
+                                                : Optional.of(start)));
+    }
+
+    private boolean waits(Client client, Plan plan, Instant start, Duration late) {
+        boolean mayWait =
+                plan.schedule().window().isPresent()
+                        ? plan.open().equals(Optional.of(start))
+                        : isCrowded(lookup, plan.schedule())
+                                && lastActiveMicros() > now.minus(late).toEpochMilli() * 1000
+                                && lookup.state().jobsOf(client.id()).stream()
+                                        .limit(1)
+                                        .noneMatch(job -> job.state() == JobState.OPEN);
+        return mayWait && !wasStarted(client, start);
+    }
+
+    /** When a scheduled backup ended last; while one is open, never. */
+    private long lastActiveMicros() {
+        if (lastActiveMicros == null) {
+            lastActiveMicros =
+                    lookup.state().jobs().stream()
+                            .filter(job -> JobScheduler.isOfSchedule(job.id(), job.client()))
+                            .mapToLong(job ->
+                                    job.state() == JobState.OPEN
+                                            ? Long.MAX_VALUE
+                                            : job.endedMicros())
+                            .reduce(0, Math::max);
+        }
+        return lastActiveMicros;
+    }
+
+    private static boolean isCrowded(StateQueries lookup, ScheduleResource schedule) {
+        return schedule.holdsBack() || lookup.clients().size() > DueBackupQueue.PLACES;
+    }
+
+    /** From when on no backup begins for a start any more: its window has closed, or the next start has taken its place in the queue. */
+    public static Instant over(StateQueries lookup, ScheduleResource schedule, Instant start) {
+        if (schedule.window().isPresent()) {
+            return closes(schedule, start);
+        }
+        return isCrowded(lookup, schedule)
+                ? schedule.cron().next(start.atZone(schedule.zone())).toInstant()
+                : start;
+    }
+}

@@ -1,0 +1,50 @@
+package io.holdfast.node.jobs;
+
+import io.holdfast.agent.proto.v1.TicketBody;
+import io.holdfast.catalog.CatalogFilter;
+import io.holdfast.catalog.CatalogRow;
+import io.holdfast.chunk.ChunkId;
+import io.holdfast.node.api.ApiException;
+import io.holdfast.node.state.MergedCatalogReader;
+import io.holdfast.node.state.PeerClients;
+import io.holdfast.node.state.StateQueries;
+import io.holdfast.replication.state.ClusterState;
+import io.holdfast.replication.state.JobRecord;
+import io.holdfast.transport.wire.WireCodec;
+import java.util.List;
+import java.util.UUID;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Finds base pieces for a backup among those whose jobs the cluster state has dropped. Among thousands of clients, one that is backed up
+ * weekly has no job left there; a ticket without its pieces would make it read and send everything again.
+ */
+final class BasePieceLookup {
+    private static final Logger LOG = LoggerFactory.getLogger(BasePieceLookup.class);
+    private static final int MOST = 8;
+
+    private BasePieceLookup() {}
+
+    /** The same ticket, with the client's newest pieces from the catalogs where the record has no complete backup of it any more. Blocks. */
+    static TicketBody.Builder into(
+            TicketBody.Builder ticket, StateQueries lookup, PeerClients peers, UUID client) {
+        ClusterState state = lookup.state();
+        if (state.backedMicros(client).isEmpty()
+                || state.jobsOf(client).stream().anyMatch(JobRecord::isGoodBackup)) {
+            return ticket;
+        }
+        try {
+            List<ChunkId> headers =
+                    new MergedCatalogReader(peers, lookup, state.epoch().site())
+                            .known(CatalogFilter.all().ofClient(client), MOST).rows().stream()
+                                    .filter(row -> state.expiry(row.piece()).isEmpty())
+                                    .map(CatalogRow::header)
+                                    .toList();
+            return ticket.setPieces(ticket.getPieces().concat(WireCodec.bytes(headers)));
+        } catch (ApiException e) {
+            LOG.warn("The backup of client {} sends everything again: {}", client, e.getMessage());
+            return ticket;
+        }
+    }
+}

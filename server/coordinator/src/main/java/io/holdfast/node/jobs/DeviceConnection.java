@@ -1,0 +1,84 @@
+package io.holdfast.node.jobs;
+
+import io.grpc.ManagedChannel;
+import io.grpc.StatusRuntimeException;
+import io.holdfast.agent.proto.v1.ReadSettingsReply;
+import io.holdfast.agent.proto.v1.ReadSettingsRequest;
+import io.holdfast.agent.proto.v1.SettingsGrpc;
+import io.holdfast.agent.proto.v1.WriteSettingsReply;
+import io.holdfast.agent.proto.v1.WriteSettingsRequest;
+import io.holdfast.node.state.PeerClients;
+import io.holdfast.standard.Endpoint;
+import io.holdfast.transport.wire.RemoteException;
+import java.time.Duration;
+import java.util.UUID;
+import java.util.concurrent.TimeUnit;
+
+/**
+ * A connection to one device, for the two calls of {@code settings.proto}. Each call fills in this node's epoch. What
+ * a device says in an exception is quoted and cut ({@link AgentReportLimits}), and is never an epoch to obey.
+ */
+interface DeviceConnection extends AutoCloseable {
+    ReadSettingsReply read(ReadSettingsRequest.Builder request) throws RemoteException;
+
+    WriteSettingsReply write(WriteSettingsRequest.Builder request) throws RemoteException;
+
+    @Override
+    void close();
+
+    /** Makes lines. */
+    interface Factory {
+        /** A line to an address, at which this client must answer. It connects at its first call. */
+        DeviceConnection to(Endpoint address, UUID client);
+    }
+
+    /** By gRPC. A line hangs up when it is closed: a node cannot keep thousands open. */
+    static Factory over(PeerClients peers) {
+        return (address, client) -> new Grpc(peers, peers.dialOnce(address, client));
+    }
+
+    /** The line of a running node. */
+    record Grpc(PeerClients peers, ManagedChannel channel) implements DeviceConnection {
+        private static final Duration TAG = Duration.ofSeconds(15);
+        private static final Duration SETTINGS = Duration.ofSeconds(60);
+        private static final int MAX_ANSWER = 384 << 10;
+
+        @Override
+        public ReadSettingsReply read(ReadSettingsRequest.Builder request) throws RemoteException {
+            try {
+                return stub(request.hasFields() ? SETTINGS : TAG)
+                        .read(request.setContext(peers.context()).build());
+            } catch (StatusRuntimeException e) {
+                throw said(e);
+            }
+        }
+
+        @Override
+        public WriteSettingsReply write(WriteSettingsRequest.Builder request)
+                throws RemoteException {
+            try {
+                return stub(SETTINGS).write(request.setContext(peers.context()).build());
+            } catch (StatusRuntimeException e) {
+                throw said(e);
+            }
+        }
+
+        private SettingsGrpc.SettingsBlockingStub stub(Duration patience) {
+            return SettingsGrpc.newBlockingStub(channel)
+                    .withMaxInboundMessageSize(MAX_ANSWER)
+                    .withDeadlineAfter(patience.toMillis(), TimeUnit.MILLISECONDS);
+        }
+
+        private static RemoteException said(StatusRuntimeException answer) {
+            RemoteException said = AgentReportLimits.refusal(answer);
+            return said instanceof RemoteException.Refused refused && refused.stale()
+                    ? new RemoteException.Unavailable(String.valueOf(said.getMessage()), answer)
+                    : said;
+        }
+
+        @Override
+        public void close() {
+            channel.shutdownNow();
+        }
+    }
+}

@@ -1,0 +1,264 @@
+package io.holdfast.node.jobs;
+
+import com.google.protobuf.ByteString;
+import com.google.protobuf.InvalidProtocolBufferException;
+import io.holdfast.agent.orders.GroupRestoreOrders;
+import io.holdfast.agent.proto.v1.GroupOrder;
+import io.holdfast.node.api.ApiException;
+import io.holdfast.node.api.GroupRestoreApi.DeviceResult;
+import io.holdfast.node.api.GroupRestoreApi.GroupPlan;
+import io.holdfast.node.api.GroupRestoreApi.GroupRule;
+import io.holdfast.node.api.GroupRestoreApi.GroupState;
+import io.holdfast.node.api.GroupRestoreApi.ReferenceBackup;
+import io.holdfast.node.api.Moment;
+import io.holdfast.node.jobs.GroupRestoreJob.Attester;
+import io.holdfast.node.jobs.GroupRestoreJob.Device;
+import io.holdfast.node.state.StateQueries;
+import io.holdfast.node.state.StateQueries.Client;
+import io.holdfast.replication.state.ClusterState;
+import io.holdfast.replication.state.StateCommand;
+import io.holdfast.standard.CatalogRecord;
+import io.holdfast.standard.ClientResource;
+import io.holdfast.standard.TagRule;
+import io.holdfast.standard.TimeSpan;
+import io.holdfast.transport.tls.PeerIdentity;
+import io.holdfast.transport.wire.WireCodec;
+import java.time.Instant;
+import java.time.temporal.ChronoUnit;
+import java.util.Base64;
+import java.util.Collections;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.UUID;
+import java.util.function.Function;
+import java.util.stream.IntStream;
+import java.util.stream.Stream;
+
+/**
+ * Checks the plan of a group restore, and makes the entries that write it into the record. The signed order must say what
+ * the plan says, so the second person and the audit log are shown what the devices will obey. Pure.
+ */
+public final class GroupRestorePlanner {
+    /** Jobs that have not ended: every node holds their keys in memory. */
+    static final int MOST_OPEN = 8;
+
+    private static final int ID_BYTES = 16;
+
+    private GroupRestorePlanner() {}
+
+    /**
+     * The entries, in order.
+     *
+     * @param rows finds the catalog's row of a piece
+     * @throws ApiException when the plan is malformed, or does not fit the record
+     */
+    public static List<StateCommand> prepare(
+            GroupPlan plan,
+            StateQueries lookup,
+            Function<UUID, CatalogRecord> rows,
+            String by,
+            Instant now) {
+        try {
+            return entries(plan, lookup, rows, by, now);
+        } catch (IllegalArgumentException | InvalidProtocolBufferException e) {
+            throw new ApiException(
+                    ApiException.Kind.USAGE,
+                    "The plan is malformed: " + e.getMessage(),
+                    "Let the command line make it: holdfast group restore --help");
+        }
+    }
+
+    private static List<StateCommand> entries(
+            GroupPlan plan,
+            StateQueries lookup,
+            Function<UUID, CatalogRecord> rows,
+            String by,
+            Instant now)
+            throws InvalidProtocolBufferException {
+        List<TagRule> rules = plan.rules().stream().map(GroupRule::checked).toList();
+        require(plan.id().version() == 7, "its id is no UUID of version 7");
+        require(plan.pieces().size() <= TagRule.MOST_REFERENCES, "it has too many references");
+        require(
+                !rules.isEmpty() && rules.size() <= TagRule.MOST,
+                "it has " + rules.size() + " rules");
+        require(
+                rules.stream().allMatch(rule -> rule.reference() < plan.pieces().size()),
+                "a rule names no reference");
+        require(
+                plan.retrySeconds() >= 0
+                        && plan.retrySeconds() <= GroupRestoreOrders.LIFE.toSeconds(),
+                "devices can be tried again for at most " + TimeSpan.of(GroupRestoreOrders.LIFE));
+        requireRoom(lookup.state(), plan.id());
+        List<CatalogRecord> pieces = plan.pieces().stream().map(rows).toList();
+        List<ReferenceBackup> references =
+                pieces.stream().map(row -> reference(lookup, plan, row)).toList();
+        String order = plan.order();
+        Instant lapses = now.plus(GroupRestoreOrders.LIFE);
+        if (order != null) {
+            GroupRestoreOrders.Terms signed =
+                    GroupRestoreOrders.read(
+                            GroupOrder.parseFrom(Base64.getDecoder().decode(order)));
+            require(
+                    signed.job().equals(plan.id())
+                            && signed.rules().equals(rules)
+                            && hasRoots(signed, pieces),
+                    "the signed order says something else");
+            require(signed.end().isAfter(now), "the signed order has lapsed; is your clock right?");
+            lapses = Collections.min(List.of(lapses, signed.end()));
+        }
+        List<Device> devices = devices(lookup, plan);
+        GroupRestoreJob job =
+                new GroupRestoreJob(
+                        plan.id(),
+                        GroupRestoreJob.find(lookup.state(), plan.id())
+                                .map(GroupRestoreJob::version)
+                                .orElse(StateCommand.NEW),
+                        new GroupRestoreJob.Terms(
+                                plan.referenceGroup(),
+                                plan.to(),
+                                by,
+                                order == null,
+                                references,
+                                vouching(lookup, pieces, by),
+                                plan.rules(),
+                                plan.retrySeconds(),
+                                order == null ? "" : order,
+                                devices.size(),
+                                ChronoUnit.MICROS.between(Instant.EPOCH, now),
+                                ChronoUnit.MICROS.between(Instant.EPOCH, lapses)),
+                        new GroupRestoreJob.Progress(GroupState.PREPARED, 0, 0));
+        return Stream.concat(
+                        Stream.of(job.write(GroupState.PREPARED)),
+                        IntStream.range(0, job.pages())
+                                .mapToObj(page -> job.writePage(page, devices)))
+                .toList();
+    }
+
+    private static void require(boolean holds, String otherwise) {
+        if (!holds) {
+            throw new IllegalArgumentException(otherwise);
+        }
+    }
+
+    private static void requireRoom(ClusterState state, UUID id) {
+        if (GroupRestoreJob.all(state).stream()
+                        .filter(job -> !job.state().hasEnded() && !job.id().equals(id))
+                        .count()
+                >= MOST_OPEN) {
+            throw refused(
+                    MOST_OPEN + " group restores have not ended",
+                    "Wait, or cancel one; see: holdfast group restores");
+        }
+    }
+
+    private static boolean hasRoots(GroupRestoreOrders.Terms signed, List<CatalogRecord> pieces) {
+        return signed.references().stream()
+                .map(reference -> WireCodec.chunkId(reference.getRoot()).toString())
+                .toList()
+                .equals(
+                        pieces.stream()
+                                .map(row -> row.optional().getOrDefault("root", ""))
+                                .toList());
+    }
+
+    private static ReferenceBackup reference(
+            StateQueries lookup, GroupPlan plan, CatalogRecord row) {
+        String tag = row.optional().get(TagRule.FIELD);
+        Optional<ClientResource> client =
+                lookup.client(row.client())
+                        .map(Client::view)
+                        .filter(c -> c.group().equals(plan.referenceGroup()));
+        if (tag == null || client.isEmpty()) {
+            throw refused(
+                    "piece "
+                            + row.piece()
+                            + " is no backup of a device of group '"
+                            + plan.referenceGroup()
+                            + "'",
+                    "See: holdfast pieces");
+        }
+        // A thief of one reference would set all devices of its kind.
+        boolean revoked = lookup.state().revokedSince().test(row.client(), row.backupTimeMicros());
+        if (revoked && !plan.chosen()) {
+            throw refused(
+                    "reference device "
+                            + client.get().name()
+                            + " was revoked after its backup; nothing was started",
+                    "Name a time before it was stolen with --at, or enrol it and back it up again");
+        }
+        return new ReferenceBackup(
+                row.piece(), client.get().name(), tag, Moment.of(row.backupTimeMicros()), revoked);
+    }
+
+    private static List<Attester> vouching(
+            StateQueries lookup, List<CatalogRecord> pieces, String by) {
+        return Stream.concat(
+                        pieces.stream()
+                                .map(row ->
+                                        Attester.of(
+                                                PeerIdentity.AGENT + "/" + row.client(),
+                                                "Reference device "
+                                                        + lookup.client(row.client())
+                                                                .orElseThrow()
+                                                                .view()
+                                                                .name(),
+                                                lookup.state())),
+                        Stream.of(
+                                Attester.of(
+                                        PeerIdentity.OPERATOR + "/" + by,
+                                        "Operator " + by,
+                                        lookup.state())))
+                .toList();
+    }
+
+    /** Every client of the group but the retired ones: who cannot be asked is listed, too, with the reason. */
+    private static List<Device> devices(StateQueries lookup, GroupPlan plan) {
+        Map<UUID, String> pads = new HashMap<>();
+        for (String key : plan.keys()) {
+            ByteString bytes = ByteString.copyFrom(Base64.getDecoder().decode(key));
+            int count = (bytes.size() - ID_BYTES) / GroupRestoreOrders.PAD_BYTES;
+            require(
+                    count >= 1
+                            && count <= GroupRestoreOrders.MOST_PADS
+                            && bytes.size() == ID_BYTES + count * GroupRestoreOrders.PAD_BYTES,
+                    "a key has " + bytes.size() + " bytes");
+            pads.put(
+                    WireCodec.uuid(bytes.substring(0, ID_BYTES), "client id"),
+                    Base64.getEncoder().encodeToString(bytes.substring(ID_BYTES).toByteArray()));
+        }
+        List<Client> clients =
+                lookup.clients().stream()
+                        .filter(c -> c.view().group().equals(plan.to()) && !c.view().retired())
+                        .toList();
+        if (clients.stream().noneMatch(c -> c.view().isDevice())
+                || clients.size() > GroupPlan.MOST_DEVICES) {
+            throw refused(
+                    "group '"
+                            + plan.to()
+                            + "' has no device, or more than "
+                            + GroupPlan.MOST_DEVICES
+                            + " clients",
+                    "See: holdfast client list");
+        }
+        return clients.stream()
+                .map(c -> device(c, plan.order() == null, pads.getOrDefault(c.id(), "")))
+                .toList();
+    }
+
+    private static Device device(Client client, boolean dryRun, String pads) {
+        Device device = new Device(client.id(), pads, DeviceResult.WAITING, "", 0, "");
+        if (!client.view().isDevice()) {
+            return device.with(
+                    DeviceResult.SKIPPED, "It is no device: its method is not 'settings'");
+        }
+        return dryRun || !pads.isEmpty()
+                ? device
+                : device.with(DeviceResult.SKIPPED, "It had not joined when the order was signed");
+    }
+
+    private static ApiException refused(String why, String next) {
+        return new ApiException(ApiException.Kind.REFUSED, "Refused: " + why, next);
+    }
+}

@@ -1,0 +1,516 @@
+package io.holdfast.node.jobs;
+
+import io.grpc.StatusRuntimeException;
+import io.holdfast.agent.proto.v1.AcknowledgeRequest;
+import io.holdfast.agent.proto.v1.LogLine;
+import io.holdfast.agent.proto.v1.Outcome;
+import io.holdfast.agent.proto.v1.Progress;
+import io.holdfast.catalog.CatalogRow;
+import io.holdfast.chunk.ChunkId;
+import io.holdfast.common.SecurityAlarms;
+import io.holdfast.node.api.ApiException;
+import io.holdfast.node.state.ClusterLog;
+import io.holdfast.node.state.PeerClients;
+import io.holdfast.node.state.PoolQueries;
+import io.holdfast.node.state.StateQueries;
+import io.holdfast.replication.state.JobRecord;
+import io.holdfast.replication.state.JobState;
+import io.holdfast.replication.state.JobTotals;
+import io.holdfast.replication.state.StateCommand;
+import io.holdfast.replication.state.StorePosition;
+import io.holdfast.standard.CatalogRecord;
+import io.holdfast.standard.ClientResource;
+import io.holdfast.standard.Endpoint;
+import io.holdfast.standard.FormatException;
+import io.holdfast.standard.Identifier;
+import io.holdfast.standard.Job;
+import io.holdfast.standard.Site;
+import io.holdfast.standard.TagRule;
+import io.holdfast.standard.TimeSpan;
+import io.holdfast.storage.client.PoolResponses;
+import io.holdfast.storage.client.StoredPiece;
+import io.holdfast.transport.wire.RemoteException;
+import io.holdfast.transport.wire.WireCodec;
+import java.nio.charset.StandardCharsets;
+import java.time.Duration;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.TreeMap;
+import java.util.UUID;
+import java.util.stream.Stream;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Writes how a job has ended: checks the agent's report at the storage, writes the catalog's row, then the record, and only
+ * then lets the agent forget the job. Blocks, and tries again while this node leads. Thread-safe.
+ */
+final class JobFinalizer {
+    /** A storage or catalog that is started again is back before, and a long backup is not lost for that. */
+    static final Duration LOST_AFTER = Duration.ofMinutes(10);
+
+    private static final Logger LOG = LoggerFactory.getLogger(JobFinalizer.class);
+    private static final Duration RETRY_PAUSE = Duration.ofMillis(500);
+
+    private final ClusterLog log;
+    private final PeerClients peers;
+    private final JobProgressTracker journal;
+    private final SecurityAlarms alarms;
+    private final Duration lostAfter;
+
+    JobFinalizer(
+            ClusterLog log,
+            PeerClients peers,
+            JobProgressTracker journal,
+            SecurityAlarms alarms,
+            Duration lostAfter) {
+        this.lostAfter = lostAfter;
+        this.log = log;
+        this.peers = peers;
+        this.journal = journal;
+        this.alarms = alarms;
+    }
+
+    /** Ends a job as its agent says, as far as the storage confirms that. */
+    void end(JobRecord job, Outcome said) throws InterruptedException {
+        List<MissingSourceDetector> shrunk = shrunk(job, said);
+        Outcome outcome = shrunk.isEmpty() ? lacking(job, said) : warned(job, said, shrunk);
+        journal.outcome(job.id(), outcome);
+        JobState state =
+                switch (outcome.getState()) {
+                    case COMPLETED -> JobState.COMPLETE;
+                    case COMPLETED_WITH_WARNINGS -> JobState.COMPLETE_WITH_WARNINGS;
+                    case CANCELLED -> JobState.CANCELLED;
+                    case CHECKPOINTED -> JobState.CHECKPOINTED;
+                    case FAILED, REFUSED, STATE_UNSPECIFIED, UNRECOGNIZED -> JobState.FAILED;
+                };
+        Progress totals = outcome.getTotals();
+        JobTotals counted =
+                new JobTotals(
+                        outcome.getFilesTotal() == 0 ? totals.getFiles() : outcome.getFilesTotal(),
+                        outcome.getFilesUnchanged(),
+                        outcome.getSourceBytes(),
+                        totals.getBytesRead(),
+                        totals.getBytesNew(),
+                        totals.getBytesStored(),
+                        outcome.getWarnings(),
+                        AgentReportLimits.count(outcome.getAsideMillis()));
+        if (!state.isComplete() || !job.kind().equals("backup")) {
+            commit(
+                    new StateCommand.JobEnded(
+                            job.id(),
+                            state,
+                            Optional.empty(),
+                            partOf(job, outcome),
+                            counted,
+                            state == JobState.CHECKPOINTED
+                                    ? JobDrainPlanner.message(job, log.state().draining())
+                                    : state.isComplete() ? outcome.getMessage() : why(job, outcome),
+                            Optional.empty()));
+        } else {
+            StoredPiece piece;
+            try {
+                piece = stored(job, outcome);
+            } catch (FalseReport e) {
+                alarms.raise(subject(job), SecurityAlarms.FALSE_REPORT, e.getMessage());
+                refuse(job, e.getMessage());
+                acknowledge(job);
+                return;
+            } catch (RemoteException e) {
+                refuse(job, String.valueOf(e.getMessage()));
+                acknowledge(job);
+                return;
+            }
+            ChunkId header = piece.header().id();
+            CatalogRow row;
+            try {
+                row = catalogue(job, outcome, piece, shrunk);
+            } catch (RemoteException e) {
+                refuse(
+                        job,
+                        (e instanceof RemoteException.Refused
+                                        ? "The catalog refused the piece: "
+                                        : "")
+                                + e.getMessage());
+                acknowledge(job);
+                return;
+            }
+            commit(
+                    new StateCommand.JobEnded(
+                            job.id(),
+                            state,
+                            Optional.of(row.record()),
+                            Optional.of(header),
+                            counted,
+                            outcome.getMessage(),
+                            Optional.of(new StorePosition(piece.store(), piece.position()))));
+        }
+        acknowledge(job);
+    }
+
+    private static boolean isComplete(Outcome outcome) {
+        return outcome.getState() == Outcome.State.COMPLETED
+                || outcome.getState() == Outcome.State.COMPLETED_WITH_WARNINGS;
+    }
+
+    /** A restore from a piece that lacks what its client has: that is told, too. */
+    private Outcome lacking(JobRecord job, Outcome said) {
+        if (!isComplete(said) || job.kind().equals("backup")) {
+            return said;
+        }
+        Outcome outcome =
+                NamedSourcePlanner.asFiles(log.state(), job)
+                        .map(note -> noted(said, note))
+                        .orElse(said);
+        List<String> without = JobPlanner.without(job);
+        return without.isEmpty()
+                ? outcome
+                : warned(
+                        outcome,
+                        without.size(),
+                        MissingSourceDetector.restored(log.state(), job, without));
+    }
+
+    private static Outcome warned(Outcome outcome, int warnings, String message) {
+        return noted(outcome, message).toBuilder()
+                .setState(Outcome.State.COMPLETED_WITH_WARNINGS)
+                .setWarnings(outcome.getWarnings() + warnings)
+                .build();
+    }
+
+    private static Outcome noted(Outcome outcome, String message) {
+        return outcome.toBuilder()
+                .setMessage(
+                        outcome.getMessage().isEmpty()
+                                ? message
+                                : message + ". " + outcome.getMessage())
+                .build();
+    }
+
+    private Outcome warned(JobRecord job, Outcome outcome, List<MissingSourceDetector> shrunk) {
+        ClientResource client = JobPlanner.clientOf(StateQueries.in(log.state()), job).view();
+        List<String> untold =
+                shrunk.stream()
+                        .filter(s -> !s.isToldByAgent())
+                        .map(s -> s.message(job, client))
+                        .toList();
+        untold.forEach(message ->
+                journal.line(
+                        job.id(),
+                        LogLine.newBuilder()
+                                .setLevel(LogLine.Level.WARNING)
+                                .setMessage(message)
+                                .build()));
+        return warned(outcome, untold.size(), shrunk.getFirst().message(job, client));
+    }
+
+    private List<MissingSourceDetector> shrunk(JobRecord job, Outcome outcome) {
+        return isComplete(outcome) && job.kind().equals("backup")
+                ? MissingSourceDetector.of(log.state(), job, outcome)
+                : List.of();
+    }
+
+    /** What an interrupted backup had sent: the next one may go on with it, also at the other site. */
+    private static Optional<ChunkId> partOf(JobRecord job, Outcome outcome) {
+        return job.kind().equals("backup") && outcome.getPieceHeader().size() == ChunkId.BYTES
+                ? Optional.of(WireCodec.chunkId(outcome.getPieceHeader()))
+                : Optional.empty();
+    }
+
+    /** What the agent says, and, of a restore, where alone its piece is kept. */
+    private String why(JobRecord job, Outcome outcome) {
+        return outcome.getMessage()
+                + (job.kind().equals("backup") || outcome.getState() == Outcome.State.CANCELLED
+                        ? ""
+                        : JobPlanner.pieceOf(job.job())
+                                .map(p -> JobPlanner.keptOnly(StateQueries.in(log.state()), p))
+                                .orElse(""));
+    }
+
+    /** An agent's word that its storage does not confirm. */
+    private static final class FalseReport extends Exception {
+        FalseReport(String message) {
+            super(message);
+        }
+
+        @Override
+        public String getMessage() {
+            return String.valueOf(super.getMessage());
+        }
+    }
+
+    /**
+     * The piece that a backup has made, as its storage has it: what an agent reports counts only then.
+     * The storage may have moved to the other site under the job, or back. Tries again for a while, and says so.
+     */
+    private StoredPiece stored(JobRecord job, Outcome outcome)
+            throws FalseReport, RemoteException, InterruptedException {
+        ChunkId header;
+        try {
+            header = WireCodec.chunkId(outcome.getPieceHeader());
+        } catch (FormatException e) {
+            throw new FalseReport("The agent reports a piece without an id: " + e.getMessage());
+        }
+        UUID piece = JobPlanner.pieceOf(job.job()).orElseThrow();
+        long began = System.nanoTime();
+        while (true) {
+            StateQueries lookup = StateQueries.in(log.state());
+            Identifier location = JobPlanner.location(job.job());
+            Optional<Silence> silent = Optional.empty();
+            for (Endpoint storage : placesOf(lookup, location)) {
+                try {
+                    Optional<StoredPiece> found = peers.piece(storage, header);
+                    if (found.isPresent()) {
+                        return requireOrdered(job, piece, found.get());
+                    }
+                } catch (RemoteException e) {
+                    if (e instanceof RemoteException.Refused refused) {
+                        log.refusedBy("storage " + storage, refused);
+                    }
+                    silent = Optional.of(silent.orElse(new Silence(storage, e)));
+                }
+            }
+            if (silent.isEmpty()) {
+                throw new FalseReport(
+                        "The agent reports piece "
+                                + piece
+                                + " as complete, and the storage does not have it");
+            }
+            Silence first = silent.get();
+            journal.waits(job.id(), "storage " + first.storage(), first.why());
+            if (System.nanoTime() - began > lostAfter.toNanos()) {
+                throw new RemoteException.Unknown(
+                        "Storage "
+                                + first.storage()
+                                + " did not answer for "
+                                + TimeSpan.of(lostAfter)
+                                + ", so the backup is not known to be stored: "
+                                + first.why().getMessage()
+                                + ". Start the storage, then back up again; see: holdfast status",
+                        first.why());
+            }
+            Thread.sleep(RETRY_PAUSE);
+        }
+    }
+
+    private record Silence(Endpoint storage, RemoteException why) {}
+
+    /** Where a storage is served, and, if it has ever moved, where it is served otherwise. */
+    private static List<Endpoint> placesOf(StateQueries lookup, Identifier location) {
+        Endpoint now = lookup.physical(location).endpoint();
+        boolean moved =
+                lookup.state().storageMoves().stream()
+                        .anyMatch(m -> m.storage().equals(location.endpoint()));
+        Stream<Endpoint> others =
+                moved
+                        ? Stream.of(Site.LOCAL, Site.DR)
+                                .flatMap(s -> PeerClients.storageAt(lookup, location, s).stream())
+                        : Stream.empty();
+        return Stream.concat(Stream.of(now), others).distinct().toList();
+    }
+
+    private static StoredPiece requireOrdered(JobRecord job, UUID piece, StoredPiece found)
+            throws FalseReport {
+        if (found.header().part()) {
+            // Collection lets parts go as soon as there is a later one.
+            throw new FalseReport(
+                    "The agent reports piece " + piece + " as complete, and stored a part of it");
+        }
+        CatalogRecord record = found.header().record();
+        if (record.piece().equals(piece)
+                && record.client().equals(job.client())
+                && found.header().job().equals(job.id())) {
+            return found;
+        }
+        throw new FalseReport(
+                "The agent reports piece "
+                        + piece
+                        + " as complete, and names piece "
+                        + record.piece()
+                        + " of client "
+                        + AgentReportLimits.line(record.clientName()));
+    }
+
+    /** Writes the row, in one transaction with its outbox entry; tries again for a while, and says so. */
+    private CatalogRow catalogue(
+            JobRecord job, Outcome outcome, StoredPiece piece, List<MissingSourceDetector> shrunk)
+            throws InterruptedException, RemoteException {
+        long began = System.nanoTime();
+        while (true) {
+            StateQueries lookup = StateQueries.in(log.state());
+            Map<String, String> more = new TreeMap<>();
+            more.put("root", piece.header().root().toString());
+            more.put("files", Long.toString(outcome.getFilesTotal()));
+            Optional.ofNullable(piece.header().record().optional().get(TagRule.FIELD))
+                    .ifPresent(tag -> more.put(TagRule.FIELD, tag));
+            more.put("warnings", Long.toString(outcome.getWarnings()));
+            more.putAll(kept(job, MissingSourceDetector.fields(shrunk, outcome)));
+            if (!outcome.getMethods().isEmpty()) {
+                more.put(CatalogRecord.METHODS, outcome.getMethods());
+                more.put(CatalogRecord.AGENT, outcome.getAgentVersion());
+            }
+            if (outcome.getAfterFailed()) {
+                more.put(JobRecord.AFTER_FAILED, "true");
+            }
+            if (outcome.getLeftOut() > 0) {
+                more.put(JobRecord.LEFT_OUT, Long.toString(outcome.getLeftOut()));
+            }
+            CatalogRecord record = JobPlanner.row(lookup, job, outcome.getSourceBytes(), more);
+            CatalogRow row = new CatalogRow(record, piece.header().id());
+            try {
+                peers.catalogOf(lookup, record).record(row);
+                return row;
+            } catch (RemoteException.Refused e) {
+                log.refusedBy("catalog of job " + job.id(), e);
+                if (!e.stale()) {
+                    throw e;
+                }
+                throw new InterruptedException("overtaken"); // the next leader goes on with it
+            } catch (RemoteException e) {
+                journal.waits(job.id(), "catalog " + record.originCatalog(), e);
+                if (System.nanoTime() - began > lostAfter.toNanos()) {
+                    throw new RemoteException.Unknown(
+                            "Catalog "
+                                    + record.originCatalog()
+                                    + " did not answer for "
+                                    + TimeSpan.of(lostAfter)
+                                    + ", so the backup is not known to be listed: "
+                                    + e.getMessage()
+                                    + ". Start the catalog, then back up again; see: holdfast status",
+                            e);
+                }
+                Thread.sleep(RETRY_PAUSE);
+            }
+        }
+    }
+
+    /** Ends a job as FAILED. */
+    void refuse(JobRecord job, String message) throws InterruptedException {
+        journal.error(job.id(), message);
+        commitEnd(job, JobState.FAILED, message);
+    }
+
+    /** An end without a piece. */
+    void commitEnd(JobRecord job, JobState state, String message) throws InterruptedException {
+        commit(
+                new StateCommand.JobEnded(
+                        job.id(),
+                        state,
+                        Optional.empty(),
+                        Optional.empty(),
+                        JobTotals.NONE,
+                        message,
+                        Optional.empty()));
+    }
+
+    private void commit(StateCommand.JobEnded ended) throws InterruptedException {
+        UUID operation =
+                UUID.nameUUIDFromBytes(
+                        ("job-ended/" + ended.job()).getBytes(StandardCharsets.UTF_8));
+        Optional<Long> sent =
+                log.state()
+                        .job(ended.job())
+                        .filter(job -> job.state() == JobState.OPEN)
+                        .flatMap(this::endTicket);
+        log.submitWhileLeading(
+                kept(sent.map(bytes -> counted(ended, bytes)).orElse(ended)), operation);
+    }
+
+    /**
+     * A stolen agent would keep it, and use it for a day. A storage that does not hear this ends what is open later.
+     *
+     * @return what the job has sent, as its storage has counted it; empty when that does not say
+     */
+    private Optional<Long> endTicket(JobRecord job) {
+        if (DeviceSettingsJobs.isOf(job)) {
+            return Optional.empty(); // a device has none
+        }
+        Job.Pair pair = job.job().pairs().getFirst();
+        try {
+            Identifier stored = job.kind().equals("backup") ? pair.output() : pair.input();
+            Endpoint storage = StateQueries.in(log.state()).physical(stored).endpoint();
+            // Of a pool, the sum over the members that answer.
+            List<String> stores =
+                    PoolQueries.stores(log.state(), storage).stream()
+                            .map(Endpoint::toString)
+                            .toList();
+            return PoolResponses.of(
+                            stores,
+                            PoolResponses.PROMPT,
+                            at -> peers.collector(Endpoint.parse(at)).endJob(job.id()))
+                    .given()
+                    .values()
+                    .stream()
+                    .flatMap(Optional::stream)
+                    .reduce(Long::sum);
+        } catch (RemoteException | ApiException e) {
+            LOG.debug("The ticket of job {} is not ended: {}", job.id(), e.getMessage());
+            return Optional.empty();
+        }
+    }
+
+    /** With the storage's number in the place of the agent's: quotas, the history and what DR lacks are sums of it. */
+    private static StateCommand.JobEnded counted(StateCommand.JobEnded ended, long sent) {
+        return new StateCommand.JobEnded(
+                ended.job(),
+                ended.state(),
+                ended.row(),
+                ended.pieceHeader(),
+                ended.totals().withStored(sent),
+                ended.message(),
+                ended.stored());
+    }
+
+    private Map<String, String> kept(JobRecord job, Map<String, String> fields) {
+        Map<String, String> few = AgentReportQuota.few(job, fields);
+        if (few.equals(fields) || !AgentReportQuota.isUsedUp(log.state(), job.client())) {
+            return fields;
+        }
+        journal.error(
+                job.id(),
+                AgentReportQuota.CUT + ": not all of its disks and sources are watched for");
+        return few;
+    }
+
+    private StateCommand.JobEnded kept(StateCommand.JobEnded ended) {
+        if (ended.message().length() <= AgentReportLimits.MAX_LINE_CHARS
+                || log.state()
+                        .job(ended.job())
+                        .filter(job -> AgentReportQuota.isUsedUp(log.state(), job.client()))
+                        .isEmpty()) {
+            return ended;
+        }
+        journal.error(ended.job(), AgentReportQuota.CUT + ": " + ended.message());
+        return new StateCommand.JobEnded(
+                ended.job(),
+                ended.state(),
+                ended.row(),
+                ended.pieceHeader(),
+                ended.totals(),
+                AgentReportLimits.line(ended.message()),
+                ended.stored());
+    }
+
+    private void acknowledge(JobRecord job) {
+        try {
+            Endpoint endpoint = JobPlanner.agentOf(StateQueries.in(log.state()), job);
+            var _ =
+                    peers.agent(endpoint, job.client(), Duration.ofSeconds(10))
+                            .acknowledge(
+                                    AcknowledgeRequest.newBuilder()
+                                            .setContext(peers.context())
+                                            .setJob(WireCodec.bytes(job.id()))
+                                            .build());
+        } catch (StatusRuntimeException | ApiException e) {
+            LOG.info("Job {} is not forgotten by its agent yet: {}", job.id(), e.getMessage());
+        }
+    }
+
+    String subject(JobRecord job) {
+        return StateQueries.in(log.state())
+                .client(job.client())
+                .map(c -> "client " + c.view().name())
+                .orElse("client " + job.client());
+    }
+}

@@ -1,0 +1,304 @@
+package io.holdfast.node.jobs;
+
+import com.google.protobuf.ByteString;
+import io.holdfast.agent.proto.v1.NamedSource;
+import io.holdfast.node.api.ApiException;
+import io.holdfast.node.state.StateQueries;
+import io.holdfast.replication.state.ClusterState;
+import io.holdfast.replication.state.JobRecord;
+import io.holdfast.standard.CatalogRecord;
+import io.holdfast.standard.ClientResource;
+import io.holdfast.standard.Endpoint;
+import io.holdfast.standard.Identifier;
+import io.holdfast.standard.Identifier.Param;
+import io.holdfast.standard.Source;
+import io.holdfast.transport.wire.WireCodec;
+import java.util.List;
+import java.util.Optional;
+import java.util.Set;
+import java.util.UUID;
+import java.util.function.BiPredicate;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
+
+/** The part of planning that concerns named {@link Source}s, such as databases. It knows no method but files. Pure. */
+final class NamedSourcePlanner {
+    /** Each reads what the other has dumped. */
+    private static final Set<String> MYSQL = Set.of("mariadb", "mysql");
+
+    private NamedSourcePlanner() {}
+
+    /** The output that restores into a folder, or into what a named source names. */
+    static Identifier output(Endpoint agent, String target, List<Param> how) {
+        if (Source.isNamed(target)) {
+            ClientResource.requireNamed(target, true);
+            Source named = Source.parse(target);
+            List<Param> all = Stream.concat(named.params().stream(), how.stream()).toList();
+            return new Source(named.method(), named.what(), all).identifier(agent, "WRITE");
+        }
+        return new Identifier(agent, "WRITE", how, target);
+    }
+
+    /**
+     * What a restore writes, as paths below the piece's root. A dump has no old place among the client's files, so a restore
+     * to where all was leaves it out.
+     *
+     * @param chosen none for everything
+     * @throws ApiException when dumps alone are to go to their old place
+     */
+    static List<String> wanted(
+            CatalogRecord row, String target, @Nullable String from, List<String> chosen) {
+        Optional<String> named = namedIn(row).findFirst();
+        boolean inPlace =
+                target.equals("/") && row.root().equals("/") && (from == null || from.isEmpty());
+        if (named.isEmpty() || !inPlace && !Source.isInFolder(target)) {
+            return chosen;
+        }
+        List<String> files = pathsIn(row);
+        if (inPlace && chosen.isEmpty() && !files.isEmpty()) {
+            return files.contains("") ? List.of() : files; // all of / cannot be named without them
+        }
+        if (inPlace
+                && !chosen.isEmpty()
+                && chosen.stream().noneMatch(path -> Source.isInFolder("/" + path))) {
+            return chosen;
+        }
+        throw new ApiException(
+                ApiException.Kind.USAGE,
+                named.get() + " has no old place among the client's files",
+                "Restore its files to a new folder. Or bring back what it was: "
+                        + command(row, named.get()));
+    }
+
+    /** The sources that are the client's own files, below {@code /}. */
+    private static List<String> pathsIn(CatalogRecord row) {
+        return row.optional()
+                .getOrDefault(CatalogRecord.SOURCES, "")
+                .lines()
+                .filter(source ->
+                        !Source.isNamed(source) && !MissingSourceDetector.hasFailed(row, source))
+                .map(source -> source.substring(1))
+                .toList();
+    }
+
+    private static Stream<String> namedIn(CatalogRecord row) {
+        return row.optional()
+                .getOrDefault(CatalogRecord.SOURCES, row.dataPiece())
+                .lines()
+                .filter(Source::isNamed);
+    }
+
+    private static String command(CatalogRecord row, String source) {
+        return "holdfast restore " + MissingSourceDetector.quoted(row.piece() + ":" + source);
+    }
+
+    private static String path(CatalogRecord row, @Nullable String from) {
+        return from == null || from.isEmpty() ? row.root() : "/" + from;
+    }
+
+    private static Optional<String> sourceAt(CatalogRecord row, String path) {
+        return namedIn(row).filter(source -> Source.path(source).equals(path)).findFirst();
+    }
+
+    /**
+     * Whether a restore gives a dump to another machine than the one that made it: to the client's agent at the other site, or
+     * to another server of the same agent. Whoever has stolen the one must not get the other by that.
+     */
+    static boolean isFromElsewhere(CatalogRecord row, JobRecord restore) {
+        Identifier output = restore.job().pairs().getFirst().output();
+        Optional<Identifier> dumped =
+                sourceAt(row, path(row, output.param("from").orElse(null)))
+                        .map(source -> Source.parse(source).identifier(output.endpoint(), "READ"));
+        return !row.optional()
+                        .getOrDefault("epoch", "")
+                        .endsWith("." + restore.epoch().site().word())
+                || dumped.filter(input ->
+                                !server(input).equals(server(output))
+                                        || isOtherMethod(input, output))
+                        .isPresent();
+    }
+
+    /** MariaDB and MySQL read each other's dumps, and have servers of their own. */
+    private static boolean isOtherMethod(Identifier input, Identifier output) {
+        return Source.of(output)
+                .filter(to ->
+                        !to.isTree()
+                                && !to.method().equals(Source.of(input).orElseThrow().method()))
+                .isPresent();
+    }
+
+    /**
+     * The databases that a dump may have as neighbours: its own client's, on the server that gets it. The record says which
+     * these are, since a piece may be a thief's. None where another client restores it.
+     */
+    static List<String> ownAtTarget(StateQueries lookup, CatalogRecord row, JobRecord restore) {
+        Identifier output = restore.job().pairs().getFirst().output();
+        Optional<Source> target = Source.of(output).filter(named -> !named.isTree());
+        if (target.isEmpty() || !restore.client().equals(row.client())) {
+            return List.of();
+        }
+        return lookup.client(row.client()).stream()
+                .flatMap(client -> client.view().sources().stream())
+                .filter(Source::isNamed)
+                .map(Source::parse)
+                .filter(source -> target.get().method().equals(source.method()))
+                .filter(source ->
+                        server(source.identifier(output.endpoint(), "READ")).equals(server(output)))
+                .map(Source::what)
+                .toList();
+    }
+
+    private static boolean readsDumpsOf(String method, String other) {
+        return method.equals(other) || MYSQL.contains(method) && MYSQL.contains(other);
+    }
+
+    private static List<String> server(Identifier identifier) {
+        return List.of(
+                identifier.param("IP").orElse(""), identifier.param("server").orElse("main"));
+    }
+
+    /** Refuses to give a method what it has not dumped. */
+    static void requireRestorable(
+            CatalogRecord row, @Nullable String from, List<String> include, Source target) {
+        String path = path(row, from);
+        Optional<String> source = sourceAt(row, path);
+        String method = source.map(Source::parse).map(Source::method).orElse(Source.FILES);
+        if (!readsDumpsOf(target.method(), method)) {
+            throw new ApiException(
+                    ApiException.Kind.USAGE,
+                    "%s of piece %s cannot be restored to %s: it is no backup of that method"
+                            .formatted(source.orElse(path), row.piece(), target),
+                    source.map(_ ->
+                                    "Name a target that begins with "
+                                            + method
+                                            + "://, or a folder for its files")
+                            .or(() ->
+                                    namedIn(row)
+                                            .filter(one ->
+                                                    Source.parse(one)
+                                                            .method()
+                                                            .equals(target.method()))
+                                            .findFirst()
+                                            .map(one ->
+                                                    "Name one of its sources, as in: "
+                                                            + command(row, one)
+                                                            + " --target "
+                                                            + MissingSourceDetector.quoted(
+                                                                    target.toString())))
+                            .orElse("Name a folder as the target"));
+        }
+        if (!include.isEmpty()) {
+            throw new ApiException(
+                    ApiException.Kind.USAGE,
+                    source.orElse(path) + " is restored as a whole",
+                    "Leave out the paths to include, or name a folder as the target");
+        }
+    }
+
+    /** The catalog's type of a piece: its method, {@code mixed} of several, and its level. Every dump is a full one. */
+    static String type(Identifier input, String level) {
+        List<Source> named = Source.allOf(input);
+        if (named.stream().allMatch(Source::isTree)) {
+            return Source.FILES + "/" + level;
+        }
+        List<String> methods = named.stream().map(Source::method).distinct().toList();
+        if (Source.several(input).size() > named.size()) {
+            return "mixed/" + level;
+        }
+        return (methods.size() == 1 ? methods.getFirst() : "mixed") + "/full";
+    }
+
+    /** The paths to which a backup of files keeps; none where it reads all of its location. */
+    static List<String> paths(Identifier input) {
+        return Source.several(input).stream()
+                .filter(source -> !Source.isNamed(source) && !source.equals("/"))
+                .toList();
+    }
+
+    /** The named ones among several sources, each with its addresses as they are dialled now. */
+    static List<NamedSource> ordered(StateQueries lookup, Identifier input) {
+        return Source.several(input).stream()
+                .filter(Source::isNamed)
+                .map(source ->
+                        NamedSource.newBuilder()
+                                .setSource(source)
+                                .setInput(
+                                        lookup.physical(
+                                                        Source.input(
+                                                                input.endpoint(),
+                                                                source,
+                                                                List.of()))
+                                                .toString())
+                                .build())
+                .toList();
+    }
+
+    /**
+     * The newest pieces that have the named sources of a backup: a method may go on where its logs ended there. None from
+     * before a revocation, and none of the other site's machine: a thief's dump would live on in an honest piece.
+     */
+    static ByteString before(ClusterState state, JobRecord backup) {
+        BiPredicate<UUID, Long> revoked = state.revokedSince();
+        return WireCodec.bytes(
+                Source.allOf(backup.job().pairs().getFirst().input()).stream()
+                        .map(Source::toString)
+                        .flatMap(source ->
+                                JobPlanner.known(state, backup)
+                                        .filter(job ->
+                                                !revoked.test(job.client(), job.openedMicros()))
+                                        .filter(job -> job.epoch().site() == backup.epoch().site())
+                                        .filter(job ->
+                                                job.row().filter(r -> has(r, source)).isPresent())
+                                        .limit(1))
+                        .distinct()
+                        .sorted((a, b) -> Long.compare(b.openedMicros(), a.openedMicros()))
+                        .map(job -> job.pieceHeader().orElseThrow())
+                        .toList());
+    }
+
+    private static boolean has(CatalogRecord row, String source) {
+        return namedIn(row).anyMatch(source::equals)
+                && !MissingSourceDetector.hasFailed(row, source);
+    }
+
+    /** What a restore of files says when dumps were among them: nobody may think that a database is back. */
+    static Optional<String> asFiles(ClusterState state, JobRecord restore) {
+        Identifier output = restore.job().pairs().getFirst().output();
+        if (Source.of(output).filter(target -> !target.isTree()).isPresent()) {
+            return Optional.empty();
+        }
+        return JobPlanner.pieceOf(restore.job())
+                .flatMap(piece -> JobPlanner.makerOf(state, piece))
+                .flatMap(JobRecord::row)
+                .flatMap(row -> asFiles(row, output));
+    }
+
+    private static Optional<String> asFiles(CatalogRecord row, Identifier output) {
+        boolean leftOut =
+                !pathsIn(row).isEmpty()
+                        && JobPlanner.includes(output).equals(pathsIn(row))
+                        && output.location().equals("/");
+        List<String> dumps =
+                namedIn(row)
+                        .filter(source -> !Source.parse(source).isTree() && has(row, source))
+                        .filter(source -> leftOut || isWanted(row, output, Source.path(source)))
+                        .toList();
+        return dumps.stream()
+                .findFirst()
+                .map(first ->
+                        "This has %s of %s. To bring back what was dumped: %s"
+                                .formatted(
+                                        leftOut ? "nothing" : "only the dump's files",
+                                        AgentReportLimits.line(String.join(", ", dumps)),
+                                        command(row, first)));
+    }
+
+    private static boolean isWanted(CatalogRecord row, Identifier output, String folder) {
+        List<String> include = JobPlanner.includes(output);
+        String root = row.root().equals("/") ? "" : row.root();
+        return (include.isEmpty() ? Stream.of(output.param("from").orElse("")) : include.stream())
+                .map(path -> root + "/" + path)
+                .anyMatch(path ->
+                        ClientResource.isIn(path, folder) || ClientResource.isIn(folder, path));
+    }
+}

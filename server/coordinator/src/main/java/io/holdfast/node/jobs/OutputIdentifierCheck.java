@@ -1,0 +1,50 @@
+package io.holdfast.node.jobs;
+
+import io.holdfast.node.api.ApiException;
+import io.holdfast.node.state.StateQueries;
+import io.holdfast.node.state.StateQueries.Client;
+import io.holdfast.standard.Identifier;
+import io.holdfast.standard.Identifier.Param.KeyValue;
+import io.holdfast.standard.Job;
+import java.util.List;
+
+/**
+ * Checks the output identifier that a user has typed for a backup. Device, folder and catalog are the client's, because retention and
+ * replication go by them: an output may leave them out, and must not contradict them. Pure.
+ */
+public final class OutputIdentifierCheck {
+    private OutputIdentifierCheck() {}
+
+    /** Refuses an output that is not the planned one, as the record has it or as it is dialled now. */
+    public static void require(StateQueries lookup, Client client, Job planned, Identifier typed) {
+        Identifier logical = JobPlanner.location(planned);
+        String folder = lookup.device(client).folder();
+        if (!fits(typed, logical, folder) && !fits(typed, lookup.physical(logical), folder)) {
+            Identifier meant =
+                    new Identifier(
+                            logical.endpoint(),
+                            logical.method(),
+                            params(logical),
+                            logical.location());
+            throw new ApiException(
+                    ApiException.Kind.REFUSED,
+                    "The backups of client %s go to %s, not to %s; nothing was started"
+                            .formatted(client.view().name(), meant, typed),
+                    "Name that one, or give the client another catalog, or a group with another device");
+        }
+    }
+
+    private static boolean fits(Identifier typed, Identifier planned, String folder) {
+        return typed.endpoint().equals(planned.endpoint())
+                && typed.method().equals(planned.method())
+                && params(planned).containsAll(params(typed))
+                && List.of("", folder, planned.location()).contains(typed.location());
+    }
+
+    /** Every backup makes a new piece, so an output that was copied from another job may name any. */
+    private static List<Identifier.Param> params(Identifier output) {
+        return output.params().stream()
+                .filter(param -> !(param instanceof KeyValue(String key, _) && key.equals("piece")))
+                .toList();
+    }
+}

@@ -1,0 +1,206 @@
+package io.holdfast.node.jobs;
+
+import io.holdfast.node.api.ApiException;
+import io.holdfast.node.api.Moment;
+import io.holdfast.node.state.StateQueries;
+import io.holdfast.node.state.StateQueries.Client;
+import io.holdfast.replication.state.DerivedValues;
+import io.holdfast.replication.state.JobRecord;
+import io.holdfast.replication.state.JobState;
+import io.holdfast.replication.state.StateList;
+import io.holdfast.standard.PolicyResource;
+import io.holdfast.standard.Source;
+import io.holdfast.standard.Uuid7;
+import java.time.Duration;
+import java.time.temporal.ChronoUnit;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+import java.util.UUID;
+import java.util.concurrent.TimeUnit;
+import java.util.stream.Collectors;
+
+/**
+ * Whether a client meets its policy's RPO: only changes within that time may be lost. Pure.
+ *
+ * @param target the policy's RPO
+ * @param sinceMicros what changed since then would be lost now: when the newest good backup of its sources began, or, without one,
+ *     when the client was added
+ * @param greenMicros the same of the backups that are as safe as the policy asks: with {@code dr-data}, at both sites
+ * @param takes how long its backups took lately; zero when none is known
+ * @param dueMicros when the next one has to begin
+ * @param busy whether one is under way
+ */
+public record RpoCompliance(
+        Duration target,
+        long sinceMicros,
+        long greenMicros,
+        Duration takes,
+        long dueMicros,
+        boolean busy) {
+    /** The newest good backups, of which the slowest counts. */
+    private static final int SAMPLES = 3;
+
+    private static final Duration FIRST_AFTER = Duration.ofMinutes(1);
+    private static final Duration FIRST_PAUSE = Duration.ofMinutes(5);
+    private static final Duration LONGEST_PAUSE = Duration.ofHours(6);
+
+    /** Of each client whose policy has one. Looks at the newest jobs of these. */
+    public static Map<UUID, RpoCompliance> all(StateQueries lookup, long nowMicros) {
+        Set<UUID> busy =
+                lookup.state().openJobs().stream()
+                        .filter(job -> isBackup(job, nowMicros))
+                        .map(JobRecord::client)
+                        .collect(Collectors.toSet());
+        boolean twoSites = !lookup.state().hasOneSite();
+        Map<UUID, RpoCompliance> points = new HashMap<>();
+        for (Client client : lookup.clients()) {
+            UUID id = client.id();
+            target(lookup, client)
+                    .map(target ->
+                            of(lookup, client, target, twoSites, busy.contains(id), nowMicros))
+                    .ifPresent(point -> points.put(id, point));
+        }
+        return points;
+    }
+
+    private static boolean isBackup(JobRecord job, long nowMicros) {
+        return job.kind().equals("backup") && !Moment.isToCome(job.openedMicros(), nowMicros);
+    }
+
+    /** What the backups of a client's own sources tell, read from the newest on, and no further than it takes. */
+    private static final class History {
+        final List<JobRecord> good = new ArrayList<>();
+
+        /** Those since the newest good one. */
+        final List<JobRecord> failed = new ArrayList<>();
+
+        Optional<JobRecord> green = Optional.empty();
+
+        private final Question question;
+
+        /** All that it depends on beside the jobs, and beside the time where one is dated in the future. */
+        private record Question(String source, boolean atBothSites) {}
+
+        /** For as long as a record has this very list of a client's jobs: the scheduler asks each second. */
+        private static final DerivedValues.Key<History> READ = new DerivedValues.Key<>();
+
+        static History of(StateList<JobRecord> jobs, Question question, long nowMicros) {
+            if (jobs.isEmpty() || Moment.isToCome(jobs.getFirst().openedMicros(), nowMicros)) {
+                return new History(jobs, question, nowMicros);
+            }
+            return jobs.derived()
+                    .get(
+                            READ,
+                            known -> known.question.equals(question),
+                            () -> new History(jobs, question, nowMicros));
+        }
+
+        private History(List<JobRecord> jobs, Question question, long nowMicros) {
+            this.question = question;
+            for (JobRecord job : jobs) {
+                if (good.size() == SAMPLES && green.isPresent()) {
+                    break;
+                }
+                if (isBackup(job, nowMicros)
+                        && job.state() != JobState.OPEN
+                        && Source.place(job.job().pairs().getFirst().input())
+                                .equals(question.source())) {
+                    add(job, !question.atBothSites() || job.isProtected());
+                }
+            }
+        }
+
+        private void add(JobRecord job, boolean isWhereWanted) {
+            if (!job.isGoodBackup()) {
+                if (good.isEmpty()) {
+                    failed.add(job);
+                }
+                return;
+            }
+            if (good.size() < SAMPLES) {
+                good.add(job);
+            }
+            if (green.isEmpty() && isWhereWanted) {
+                green = Optional.of(job);
+            }
+        }
+
+        /** The slowest of the newest ones. Waiting for the other site does not count: it may be lost for days. */
+        long takes() {
+            long slowest = 0;
+            for (JobRecord job : good) {
+                slowest = Math.max(slowest, job.endedMicros() - job.openedMicros());
+            }
+            return slowest;
+        }
+    }
+
+    private static Optional<Duration> target(StateQueries lookup, Client client) {
+        try {
+            return StateQueries.unbacked(client.view(), lookup.state().epoch().site()).isPresent()
+                    ? Optional.empty()
+                    : Optional.of(lookup.policy(client)).flatMap(PolicyResource::rpo);
+        } catch (ApiException e) {
+            return Optional.empty(); // its group or policy is gone, which is told elsewhere
+        }
+    }
+
+    private static RpoCompliance of(
+            StateQueries lookup,
+            Client client,
+            Duration rpo,
+            boolean twoSites,
+            boolean busy,
+            long nowMicros) {
+        boolean atBothSites =
+                twoSites && lookup.policy(client).greenAt() == PolicyResource.GreenAt.DR_DATA;
+        History history =
+                History.of(
+                        lookup.state().jobsOf(client.id()),
+                        new History.Question(client.view().sourcePath(), atBothSites),
+                        nowMicros);
+        List<JobRecord> good = history.good;
+        long takes = history.takes();
+        long target = micros(rpo);
+        long added = client.id().version() == 7 ? Uuid7.epochMillis(client.id()) * 1000 : 0;
+        long since = good.isEmpty() ? added : good.getFirst().openedMicros();
+        long green = history.green.map(JobRecord::openedMicros).orElse(added);
+        // Twice what it took and more, and a tenth of the target: jobs wait for each other, and for
+        // scheduled ones.
+        long due =
+                good.isEmpty()
+                        ? since + micros(FIRST_AFTER)
+                        : since + Math.max(0, target - takes * 5 / 2 - target / 10);
+        List<JobRecord> failed = history.failed;
+        if (!failed.isEmpty()) {
+            long pause = micros(FIRST_PAUSE) << Math.min(failed.size() - 1, 10);
+            long last = failed.stream().mapToLong(JobRecord::endedMicros).max().orElseThrow();
+            due = Math.max(due, last + Math.min(pause, Math.min(target, micros(LONGEST_PAUSE))));
+        }
+        return new RpoCompliance(
+                rpo, since, green, Duration.of(takes, ChronoUnit.MICROS), due, busy);
+    }
+
+    private static long micros(Duration duration) {
+        return TimeUnit.MILLISECONDS.toMicros(duration.toMillis());
+    }
+
+    /** Whether more would be lost now than the policy allows. */
+    public boolean isMissed(long nowMicros) {
+        return nowMicros - greenMicros > micros(target);
+    }
+
+    /** Whether the newest good backup is too old, wherever it has arrived. */
+    public boolean isLate(long nowMicros) {
+        return nowMicros - sinceMicros > micros(target);
+    }
+
+    /** Whether backups take so long that the target cannot be held, however often they begin. */
+    public boolean isTooSlow() {
+        return takes.compareTo(target) >= 0;
+    }
+}

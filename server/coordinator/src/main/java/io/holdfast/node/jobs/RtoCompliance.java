@@ -1,0 +1,122 @@
+package io.holdfast.node.jobs;
+
+import io.holdfast.node.api.ApiException;
+import io.holdfast.node.state.StateQueries;
+import io.holdfast.node.state.StateQueries.Client;
+import io.holdfast.replication.state.ClusterState;
+import io.holdfast.replication.state.DerivedValues;
+import io.holdfast.replication.state.JobRecord;
+import io.holdfast.replication.state.JobTotals;
+import java.time.Duration;
+import java.util.HashMap;
+import java.util.Map;
+import java.util.Optional;
+import java.util.UUID;
+
+/**
+ * Whether a client meets its policy's RTO, by the estimated time to restore its newest good backup. That is known
+ * only from restores that were made: the newest one that wrote at least a tenth of the data tells it, in proportion. One onto
+ * another client tells nothing: that one's agent says what it has written, and takes as long as it likes.
+ * Pure.
+ *
+ * @param target the policy's RTO
+ * @param measured what such a restore tells; empty when there was none
+ */
+public record RtoCompliance(Duration target, Optional<Measured> measured) {
+    /** A restore of less says more about its beginning than about its speed. */
+    private static final int LEAST_PART = 10;
+
+    /** What the jobs of a record tell, for as long as a record has this very list of them. */
+    private static final DerivedValues.Key<Map<UUID, Measured>> TOLD = new DerivedValues.Key<>();
+
+    /**
+     * What a restore tells.
+     *
+     * @param takes how long all would take
+     * @param atMicros when that restore began
+     */
+    public record Measured(Duration takes, long atMicros) {}
+
+    /** Of each client whose policy has one. */
+    public static Map<UUID, RtoCompliance> all(StateQueries lookup) {
+        Map<UUID, Duration> targets = new HashMap<>();
+        for (Client client : lookup.clients()) {
+            target(lookup, client).ifPresent(target -> targets.put(client.id(), target));
+        }
+        if (targets.isEmpty()) {
+            return Map.of();
+        }
+        Map<UUID, Measured> measured = measurements(lookup);
+        Map<UUID, RtoCompliance> times = new HashMap<>();
+        targets.forEach((client, target) ->
+                times.put(
+                        client,
+                        new RtoCompliance(target, Optional.ofNullable(measured.get(client)))));
+        return times;
+    }
+
+    /** Of each client that has such a restore among the jobs of the record, whatever its policy. */
+    public static Map<UUID, Measured> measurements(StateQueries lookup) {
+        return lookup.state().restores().isEmpty()
+                ? Map.of()
+                : lookup.state().jobs().derived().get(TOLD, () -> measure(lookup.state()));
+    }
+
+    private static Map<UUID, Measured> measure(ClusterState state) {
+        Map<UUID, Measured> all = new HashMap<>();
+        for (JobRecord restore : state.restores()) {
+            JobPlanner.pieceOf(restore.job())
+                    .flatMap(piece -> JobPlanner.makerOf(state, piece))
+                    .filter(read -> read.isGoodBackup() && read.client().equals(restore.client()))
+                    .flatMap(read ->
+                            state.jobsOf(read.client()).stream()
+                                    .filter(JobRecord::isGoodBackup)
+                                    .findFirst())
+                    .filter(newest -> tells(restore, newest))
+                    .ifPresent(newest ->
+                            all.merge(
+                                    newest.client(),
+                                    measured(restore, newest),
+                                    RtoCompliance::later));
+        }
+        return Map.copyOf(all);
+    }
+
+    private static Optional<Duration> target(StateQueries lookup, Client client) {
+        try {
+            return client.view().retired() ? Optional.empty() : lookup.policy(client).rto();
+        } catch (ApiException e) {
+            return Optional.empty(); // its group or policy is gone, which is told elsewhere
+        }
+    }
+
+    private static Measured later(Measured a, Measured b) {
+        return a.atMicros() > b.atMicros() ? a : b;
+    }
+
+    private static boolean tells(JobRecord restore, JobRecord backup) {
+        return restore.state().isComplete()
+                && restore.totals().bytesRead() > 0
+                && !JobPlanner.isDryRun(restore.job())
+                && restore.totals().bytesRead() >= backup.totals().sourceBytes() / LEAST_PART;
+    }
+
+    /** Many small files take as long as a few large ones: whichever there is more of now counts. */
+    private static Measured measured(JobRecord restore, JobRecord backup) {
+        JobTotals wrote = restore.totals();
+        JobTotals all = backup.totals();
+        double times =
+                Math.max(
+                        (double) all.sourceBytes() / wrote.bytesRead(),
+                        wrote.files() == 0 ? 0 : (double) all.files() / wrote.files());
+
+        return new Measured(
+                Duration.ofMillis(Math.round(restore.workMillis() * times)),
+                restore.openedMicros());
+    }
+
+    /** Whether a restore is known to take longer than the policy allows. */
+    public boolean isMissed() {
+        return measured.filter(m -> m.takes().compareTo(target) > 0).isPresent();
+    }
+}

@@ -1,0 +1,275 @@
+package io.holdfast.node.methods;
+
+import com.google.common.collect.Lists;
+import com.google.protobuf.ByteString;
+import io.grpc.Status;
+import io.grpc.StatusRuntimeException;
+import io.holdfast.agent.packages.AttestedStatement;
+import io.holdfast.agent.packages.MethodRollout;
+import io.holdfast.agent.packages.PackageFolder;
+import io.holdfast.agent.proto.v1.ErrorDetail;
+import io.holdfast.agent.proto.v1.Method;
+import io.holdfast.agent.proto.v1.PushReply;
+import io.holdfast.agent.proto.v1.PushRequest;
+import io.holdfast.agent.proto.v1.QueryReply;
+import io.holdfast.agent.proto.v1.QueryRequest;
+import io.holdfast.common.LogSanitizer;
+import io.holdfast.node.api.Sizes;
+import io.holdfast.node.jobs.AgentReportLimits;
+import io.holdfast.standard.Release;
+import io.holdfast.transport.wire.RemoteException;
+import java.io.IOException;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Optional;
+import java.util.UUID;
+import java.util.function.BooleanSupplier;
+import java.util.stream.Stream;
+
+/**
+ * One run of the push protocol, with one agent about one method. In its order: the node asks whether the agent has the
+ * method; the agent answers with its version; the node pushes what is missing or older; the agent acknowledges. Whatever the
+ * agent says, a run ends, and sends a package about once. For one thread; blocks.
+ */
+final class MethodPusher {
+    /** An agent has to stop, and the new one to start, or to fail and make way again. */
+    private static final Duration RESTART = Duration.ofMinutes(3);
+
+    private static final Duration PAUSE = Duration.ofMillis(300);
+    private static final int MOST_INSTALLED = 100;
+    static final String STOPPED =
+            "The push was stopped: its job has ended, or the method has changed";
+
+    /** The two calls of the protocol, to one agent. Both throw {@link StatusRuntimeException}. */
+    interface Agent {
+        QueryReply query(QueryRequest.Builder request);
+
+        PushReply push(PushRequest.Builder request);
+    }
+
+    /**
+     * How a run has ended.
+     *
+     * @param version that the agent has now
+     * @param problem why that is not the one that is meant for it
+     * @param passing whether the problem may be gone at the next try
+     * @param installed the names of all packages that the agent has
+     */
+    record Result(
+            Optional<String> version,
+            Optional<String> problem,
+            boolean passing,
+            List<String> steps,
+            List<String> installed) {}
+
+    private final Agent agent;
+    private final String client;
+    private final MethodStatements statements;
+    private final MethodRollout rollout;
+    private final PackageReplica packages;
+    private final BooleanSupplier wanted;
+    private final List<String> steps = new ArrayList<>();
+    private final List<String> refused = new ArrayList<>();
+    private QueryReply has = QueryReply.getDefaultInstance();
+
+    /** @param wanted asked before each part and each pause; the run ends when it says no */
+    MethodPusher(
+            Agent agent,
+            UUID client,
+            String method,
+            MethodStatements statements,
+            PackageReplica packages,
+            BooleanSupplier wanted) {
+        this.wanted = wanted;
+        this.agent = agent;
+        this.client = client.toString();
+        this.statements = statements;
+        this.rollout = statements.rollout(method);
+        this.packages = packages;
+    }
+
+    Result run() throws InterruptedException {
+        try {
+            ask();
+            steps.add("Asked for method " + rollout.name() + ": " + answer());
+            Optional<Release> due = due();
+            return due.isPresent() ? bring(due.get()) : result(refusal(), false);
+        } catch (StatusRuntimeException e) {
+            if (!wanted.getAsBoolean()) {
+                return result(Optional.of(STOPPED), true);
+            }
+            RemoteException said = AgentReportLimits.refusal(e);
+            return result(
+                    Optional.of(refusal().orElse(String.valueOf(said.getMessage()))),
+                    !(said instanceof RemoteException.Refused no)
+                            || no.code() == ErrorDetail.Code.CORRUPT);
+        } catch (IOException e) {
+            return result(Optional.of("The node cannot read the package: " + e), true);
+        }
+    }
+
+    /** Why the agent has not taken what an administrator says of this method, or of its vendors. */
+    private Optional<String> refusal() {
+        List<String> subjects =
+                Stream.concat(
+                                Stream.of(rollout.subject()),
+                                rollout.packages().stream().map(p -> "vendor " + p.vendor()))
+                        .toList();
+        return refused.stream()
+                .filter(why -> subjects.stream().anyMatch(s -> why.contains(" " + s + ":")))
+                .findFirst()
+                .map(AgentReportLimits::quoted);
+    }
+
+    private Optional<String> version() {
+        return Optional.of(has.getVersion())
+                .filter(_ -> has.getPresent())
+                .map(version -> LogSanitizer.of(version, 30));
+    }
+
+    private String answer() {
+        return version().map(version -> "the agent has " + version).orElse("the agent lacks it");
+    }
+
+    private Optional<Release> due() {
+        return rollout.due(client, version().flatMap(Release::parse), has.getSha256());
+    }
+
+    private Result result(Optional<String> problem, boolean passing) {
+        List<String> installed = has.getInstalledList().stream().limit(MOST_INSTALLED).toList();
+        return new Result(version(), problem, passing, List.copyOf(steps), installed);
+    }
+
+    private Result failed(String problem) {
+        return result(Optional.of(problem), false);
+    }
+
+    /** Asks; and again with the statements, when the agent knows others. They may make it remove a package. */
+    private void ask() throws InterruptedException {
+        has = agent.query(question());
+        if (!has.getPlatform().isEmpty()
+                && !has.getStatementsDigest().equals(statements.digest())) {
+            for (List<AttestedStatement> some :
+                    Lists.partition(statements.all(), AttestedStatement.STATEMENTS_AT_ONCE)) {
+                has =
+                        agent.query(
+                                question()
+                                        .addAllStatements(
+                                                Lists.transform(some, AttestedStatement::wire)));
+                has.getRefusedList().stream()
+                        .limit(some.size())
+                        .map(AgentReportLimits::line)
+                        .forEach(refused::add);
+            }
+        }
+        awaitRestart(has.getRestarts());
+    }
+
+    private QueryRequest.Builder question() {
+        return QueryRequest.newBuilder().setMethod(rollout.name());
+    }
+
+    private void requireWanted() {
+        if (!wanted.getAsBoolean()) {
+            throw Status.CANCELLED.asRuntimeException();
+        }
+    }
+
+    private void awaitRestart(boolean restarts) throws InterruptedException {
+        long began = System.nanoTime();
+        for (boolean waits = restarts; waits; ) {
+            requireWanted();
+            Thread.sleep(PAUSE);
+            boolean late = System.nanoTime() - began > RESTART.toNanos();
+            try {
+                has = agent.query(question());
+                waits = has.getRestarts() && !late;
+            } catch (StatusRuntimeException e) {
+                if (late) {
+                    throw e;
+                }
+            }
+        }
+    }
+
+    private Result bring(Release version) throws InterruptedException, IOException {
+        String title = rollout.name() + " " + version;
+        if (has.getPlatform().isEmpty()) {
+            return failed(
+                    "Its agent is too old to take "
+                            + title
+                            + "; install a newer one by hand, once");
+        }
+        Optional<MethodRollout.Item> item = rollout.item(version, has.getPlatform());
+        if (item.isEmpty()) {
+            return failed(
+                    "There is no package of "
+                            + title
+                            + " for "
+                            + LogSanitizer.of(has.getPlatform(), 40));
+        }
+        if (!has.getWaiting().equals(item.get().sha256())) {
+            Optional<Path> file = packages.file(item.get());
+            if (file.isEmpty()) {
+                return failed(
+                        "No node that answers has the package of "
+                                + title
+                                + ". Add it again: holdfast method add FILE");
+            }
+            PushReply reply = send(item.get(), file.get());
+            if (!reply.getAcknowledged()) {
+                return failed("Its agent does not acknowledge " + title);
+            }
+            steps.add("Pushed " + title + ", " + Sizes.of(item.get().bytes()));
+            steps.add(
+                    "The agent has acknowledged it"
+                            + (reply.getRestarts() ? ", and starts anew" : ""));
+            if (reply.getRestarts()) {
+                awaitRestart(true);
+                steps.add("Asked again: " + answer());
+            } else {
+                has = agent.query(question());
+            }
+        }
+        if (due().isEmpty()) {
+            return result(Optional.empty(), false);
+        }
+        if (!has.getFailure().isEmpty()) {
+            return failed(title + " did not start. " + AgentReportLimits.quoted(has.getFailure()));
+        }
+        return has.getWaiting().isEmpty()
+                ? failed("Its agent has acknowledged " + title + ", and does not use it")
+                : result(Optional.of(title + " starts when no job runs there"), true);
+    }
+
+    private PushReply send(MethodRollout.Item item, Path file) throws IOException {
+        PushReply reply = PushReply.getDefaultInstance();
+        long parts = Math.ceilDiv(item.bytes(), PackageFolder.PART_BYTES);
+        try {
+            for (long left = parts + 2; left > 0 && !reply.getAcknowledged(); left--) {
+                requireWanted();
+                long offset = Math.clamp(reply.getReceived(), 0, item.bytes());
+                reply =
+                        agent.push(
+                                PushRequest.newBuilder()
+                                        .setMethod(
+                                                Method.newBuilder()
+                                                        .setName(rollout.name())
+                                                        .setVersion(item.version().toString()))
+                                        .setSha256(item.sha256())
+                                        .setOffset(offset)
+                                        .setArchive(
+                                                ByteString.copyFrom(
+                                                        PackageFolder.part(file, offset))));
+            }
+        } catch (StatusRuntimeException e) {
+            if (e.getStatus().getCode() == Status.Code.DATA_LOSS) {
+                packages.prove(item.sha256());
+            }
+            throw e;
+        }
+        return reply;
+    }
+}

@@ -1,0 +1,58 @@
+package io.holdfast.node.methods;
+
+import io.holdfast.agent.packages.AttestedStatement;
+import io.holdfast.agent.packages.MethodRollout;
+import io.holdfast.replication.state.ClusterState;
+import io.holdfast.replication.state.DerivedValues;
+import io.holdfast.replication.state.VersionedResource;
+import io.holdfast.standard.FormatException;
+import io.holdfast.standard.Resource;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.TreeMap;
+import java.util.stream.Stream;
+
+/**
+ * The signed statements about vendors and methods in the cluster state. Signatures are not checked here: agents do that. Pure.
+ *
+ * @param digest as an agent has it that knows just these
+ */
+record MethodStatements(
+        List<AttestedStatement> all, Map<String, MethodRollout> rollouts, String digest) {
+    private static final DerivedValues.Key<AttestedStatement> READ = new DerivedValues.Key<>();
+
+    static MethodStatements in(ClusterState state) {
+        List<AttestedStatement> all =
+                Stream.of(Resource.Type.VENDOR, Resource.Type.METHOD)
+                        .flatMap(type -> state.resources(type).stream())
+                        .flatMap(stored -> read(stored).stream())
+                        .toList();
+        Map<String, MethodRollout> rollouts = new TreeMap<>();
+        for (AttestedStatement one : all) {
+            if (one.statement() instanceof MethodRollout rollout) {
+                rollouts.put(rollout.name(), rollout);
+            }
+        }
+        return new MethodStatements(all, rollouts, AttestedStatement.digest(all));
+    }
+
+    /** One that a later release has written must not stop the jobs. */
+    private static Optional<AttestedStatement> read(VersionedResource stored) {
+        try {
+            return Optional.of(
+                    stored.derived().get(READ, () -> AttestedStatement.of(stored.resource())));
+        } catch (FormatException e) {
+            return Optional.empty();
+        }
+    }
+
+    MethodRollout rollout(String method) {
+        return rollouts.getOrDefault(method, MethodRollout.none(method));
+    }
+
+    /** The packages of all methods. */
+    List<MethodRollout.Item> packages() {
+        return rollouts.values().stream().flatMap(r -> r.packages().stream()).toList();
+    }
+}

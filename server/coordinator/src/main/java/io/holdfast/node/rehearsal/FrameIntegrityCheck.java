@@ -1,0 +1,113 @@
+package io.holdfast.node.rehearsal;
+
+import io.holdfast.chunk.ChunkId;
+import io.holdfast.chunk.ClientFrameScope;
+import io.holdfast.chunk.Frame;
+import io.holdfast.chunk.MarkQueue;
+import io.holdfast.chunk.StoreException;
+import io.holdfast.chunk.StoreSnapshot;
+import java.io.IOException;
+import java.util.ArrayList;
+import java.util.BitSet;
+import java.util.List;
+import java.util.UUID;
+
+/**
+ * Checks a data piece without any key: every frame below its PIECE frame is there, by the clear
+ * headers, and its sealed bytes hash to what was stored. Each frame is pinned before it is read.
+ */
+final class FrameIntegrityCheck {
+    private static final int MAX_PROBLEMS = 20;
+    private static final UUID NOBODY = new UUID(0, 0);
+
+    private final RehearsalSandbox sandbox;
+    private final StoreSnapshot view;
+    private final ClientFrameScope.Frames store;
+    private final List<String> problems = new ArrayList<>();
+    private long frames;
+    private long bytes;
+
+    private FrameIntegrityCheck(RehearsalSandbox sandbox) {
+        this.sandbox = sandbox;
+        this.view = sandbox.view();
+        this.store = view.frames(NOBODY);
+    }
+
+    /**
+     * What was found. {@code frames} were right; the problems name the others, at most 20. Not {@code
+     * whole} when time ran out before all were read.
+     */
+    record Result(long frames, long bytes, boolean whole, List<String> problems) {
+        Result {
+            problems = List.copyOf(problems);
+        }
+    }
+
+    /** Checks a piece. @throws InterruptedException when the rehearsal is stopped */
+    static Result of(RehearsalSandbox sandbox, ChunkId pieceHeader, long deadlineNanos)
+            throws IOException, InterruptedException {
+        FrameIntegrityCheck check = new FrameIntegrityCheck(sandbox);
+        boolean whole = check.walk(pieceHeader, deadlineNanos);
+        return new Result(check.frames, check.bytes, whole, check.problems);
+    }
+
+    /** Memory is two bits for each frame of the store. */
+    private boolean walk(ChunkId pieceHeader, long deadlineNanos)
+            throws IOException, InterruptedException {
+        BitSet seen = new BitSet();
+        MarkQueue waiting = new MarkQueue();
+        add(pieceHeader, seen, waiting);
+        while (!waiting.isEmpty() && problems.size() < MAX_PROBLEMS) {
+            sandbox.requireGoingOn();
+            if (System.nanoTime() - deadlineNanos > 0) {
+                return false;
+            }
+            List<ChunkId> elsewhere = new ArrayList<>();
+            for (ChunkId child : read(store.id(waiting.next()))) {
+                if (view.pooling().isPooled() && store.find(child) < 0) {
+                    elsewhere.add(child);
+                } else {
+                    add(child, seen, waiting);
+                }
+            }
+            // Chunks of the pool's other members: each is read as often as nodes name it.
+            for (int i = 0; i < elsewhere.size() && problems.size() < MAX_PROBLEMS; i++) {
+                sandbox.requireGoingOn();
+                if (System.nanoTime() - deadlineNanos > 0) {
+                    return false;
+                }
+                if (!read(elsewhere.get(i)).isEmpty()) {
+                    problems.add(
+                            "Node " + elsewhere.get(i) + " is missing at this member of the pool");
+                }
+            }
+        }
+        return true;
+    }
+
+    /** @return its children; none when it is not whole */
+    private List<ChunkId> read(ChunkId id) throws IOException {
+        try {
+            byte[] frame = view.read(id);
+            Frame.Header header = Frame.parse(frame, 0, frame.length);
+            frames++;
+            bytes += frame.length;
+            return header.children();
+        } catch (StoreException.Missing | StoreException.Corrupt e) {
+            problems.add(String.valueOf(e.getMessage()));
+            return List.of();
+        }
+    }
+
+    private void add(ChunkId id, BitSet seen, MarkQueue waiting) {
+        int number = store.number(id);
+        if (number < 0) {
+            if (problems.size() < MAX_PROBLEMS) {
+                problems.add("Frame " + id + " is missing");
+            }
+        } else if (!seen.get(number)) {
+            seen.set(number);
+            waiting.add(number);
+        }
+    }
+}

@@ -1,0 +1,287 @@
+package io.holdfast.node.rehearsal;
+
+import io.holdfast.agent.proto.v1.EpochNamespace;
+import io.holdfast.agent.proto.v1.Ticket;
+import io.holdfast.agent.proto.v1.TicketBody;
+import io.holdfast.catalog.CatalogDatabase;
+import io.holdfast.chunk.ChunkStore;
+import io.holdfast.chunk.StoreSnapshot;
+import io.holdfast.common.BindAddress;
+import io.holdfast.common.SecurityAlarmLog;
+import io.holdfast.node.site.LogTailFile;
+import io.holdfast.replication.raft.RaftHost;
+import io.holdfast.replication.raft.RaftSettings;
+import io.holdfast.replication.raft.StorageIncarnation;
+import io.holdfast.replication.state.LogTail;
+import io.holdfast.standard.Endpoint;
+import io.holdfast.standard.Epoch;
+import io.holdfast.storage.service.StorageService;
+import io.holdfast.transport.auth.JobTickets;
+import io.holdfast.transport.epoch.EpochGuard;
+import io.holdfast.transport.tls.ChannelCache;
+import io.holdfast.transport.tls.GrpcServerHost;
+import io.holdfast.transport.tls.PeerIdentity;
+import io.holdfast.transport.tls.TlsMaterial;
+import io.holdfast.transport.wire.WireCodec;
+import java.io.IOException;
+import java.io.UncheckedIOException;
+import java.net.InetSocketAddress;
+import java.net.ServerSocket;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.time.InstantSource;
+import java.util.ArrayList;
+import java.util.Comparator;
+import java.util.List;
+import java.util.Set;
+import java.util.UUID;
+import java.util.random.RandomGenerator;
+import java.util.stream.Stream;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * The place of one rehearsal beside production: what it needs of the node is copied into a folder of
+ * its own, or seen read-only, and everything in it speaks with a certificate of role {@code rehearsal}
+ * and in the namespace DRILL. Closing it removes all of it.
+ *
+ * <table>
+ * <caption>Production's things and the sandbox's</caption>
+ * <tr><th>production</th><th>sandbox</th></tr>
+ * <tr><td>log and state of the lineage</td><td>one read of both (a {@link LogTail}), in a file</td></tr>
+ * <tr><td>promise</td><td>an {@link EpochGuard} of its own, which begins where production's stands</td></tr>
+ * <tr><td>Raft groups</td><td>a Raft server of its own with one member; random lineage ids</td></tr>
+ * <tr><td>catalog</td><td>a consistent copy</td></tr>
+ * <tr><td>chunk store</td><td>a {@link StoreSnapshot}, served at a port of its own</td></tr>
+ * </table>
+ */
+final class RehearsalSandbox implements AutoCloseable {
+    private static final Logger LOG = LoggerFactory.getLogger(RehearsalSandbox.class);
+
+    /** Below the range of ports that outgoing connections take, so that none takes ours meanwhile. */
+    private static final int FIRST_PORT = 20_000;
+
+    private static final int PORTS = 12_000;
+    private static final int TRIES = 200;
+
+    private final Path folder;
+    private final Production production;
+    private final List<AutoCloseable> parts = new ArrayList<>();
+    private final LogTail tail;
+    private final EpochGuard guard;
+    private final CatalogDatabase catalog;
+    private final StoreSnapshot view;
+    private final RaftHost raft;
+    private final ChannelCache channels;
+    private final int storagePort;
+    private volatile String broken = "";
+    private volatile boolean stopped;
+
+    /**
+     * What a sandbox is made from. Read, never written.
+     *
+     * @param node this node
+     * @param host where the sandbox listens
+     * @param tls of role {@code rehearsal}
+     * @param lineage production's, open here
+     * @param promise production's
+     * @param devices that the node's storage owns
+     */
+    public record Production(
+            String node,
+            String host,
+            TlsMaterial tls,
+            RaftHost raft,
+            UUID lineage,
+            Epoch promise,
+            ChunkStore store,
+            CatalogDatabase catalog,
+            Set<String> devices,
+            RaftSettings settings,
+            InstantSource clock,
+            RandomGenerator random) {}
+
+    /** Opens a sandbox in a folder, which is emptied first. */
+    public static RehearsalSandbox open(Path folder, Production production) throws IOException {
+        remove(folder);
+        Files.createDirectories(folder);
+        return new RehearsalSandbox(folder, production);
+    }
+
+    private RehearsalSandbox(Path folder, Production of) throws IOException {
+        this.folder = folder;
+        this.production = of;
+        try {
+            Path tailFile = folder.resolve("tail");
+            LogTailFile.write(tailFile, of.raft().readTail(of.lineage()));
+            tail = LogTailFile.read(tailFile);
+            guard = EpochGuard.create(folder.resolve("promise"), of.promise());
+            catalog = own(of.catalog().copyTo(Files.createDirectory(folder.resolve("catalog"))));
+            view = own(new StoreSnapshot(of.store()));
+            Path raftFolder = folder.resolve("raft");
+            raft =
+                    own(
+                            RaftHost.start(
+                                    of.node(),
+                                    StorageIncarnation.readOrCreate(raftFolder, UUID::randomUUID),
+                                    raftFolder,
+                                    Endpoint.of(of.host(), freePort(of.host(), of.random())),
+                                    of.tls(),
+                                    of.settings(),
+                                    of.clock(),
+                                    why -> broken = why));
+            StorageService service =
+                    own(
+                            StorageService.forRehearsal(
+                                    view,
+                                    guard,
+                                    of.tls(),
+                                    of::devices,
+                                    new SecurityAlarmLog(of.clock())));
+            GrpcServerHost storage =
+                    own(
+                            GrpcServerHost.builder(of.tls())
+                                    .listen(new InetSocketAddress(BindAddress.host(of.host()), 0))
+                                    .service(service, Set.of(PeerIdentity.AGENT))
+                                    .start());
+            storagePort = storage.port();
+            channels = own(new ChannelCache(of.tls()));
+        } catch (IOException | RuntimeException e) {
+            close();
+            throw e;
+        }
+    }
+
+    private <T extends AutoCloseable> T own(T part) {
+        parts.add(part);
+        return part;
+    }
+
+    /** Ratis ends the whole process when it cannot listen, so the port must stay free until then. */
+    static int freePort(String host, RandomGenerator random) throws IOException {
+        IOException last = new IOException("no port was tried");
+        for (int i = 0; i < TRIES; i++) {
+            int port = FIRST_PORT + random.nextInt(PORTS);
+            try (ServerSocket probe = new ServerSocket()) {
+                probe.bind(new InetSocketAddress(BindAddress.host(host), port));
+                return port;
+            } catch (IOException taken) {
+                last = taken;
+            }
+        }
+        throw new IOException("No free port was found for the sandbox at " + host, last);
+    }
+
+    public String node() {
+        return production.node();
+    }
+
+    LogTail tail() {
+        return tail;
+    }
+
+    EpochGuard guard() {
+        return guard;
+    }
+
+    CatalogDatabase catalog() {
+        return catalog;
+    }
+
+    public StoreSnapshot view() {
+        return view;
+    }
+
+    /** Whom it dials, as a rehearsal. */
+    ChannelCache channels() {
+        return channels;
+    }
+
+    /** Where agents read samples from. */
+    Endpoint storage() {
+        return Endpoint.of(production.host(), storagePort);
+    }
+
+    /** Lets an agent read a sample from the sandbox's storage. */
+    Ticket ticket(TicketBody.Builder body, Epoch epoch) {
+        return JobTickets.sign(
+                body.setCluster(WireCodec.bytes(cluster()))
+                        .setNamespace(EpochNamespace.DRILL)
+                        .setEpoch(epoch.encoded())
+                        .setStorage(production.tls().identity().id())
+                        .setEndMicros(JobTickets.endMicros(production.clock()))
+                        .build(),
+                production.tls());
+    }
+
+    UUID cluster() {
+        return production.tls().identity().cluster();
+    }
+
+    /** Where a site takes over in it. */
+    SandboxFailover.Environment place() {
+        return new SandboxFailover.Environment(
+                node(),
+                folder,
+                tail,
+                guard,
+                raft,
+                () -> {
+                    requireGoingOn();
+                    return broken;
+                });
+    }
+
+    /** The PIECE frames of the store, without a list of all its frames. */
+    List<ChunkStore.TailEntry> pieces() throws IOException {
+        return production.store().pieces();
+    }
+
+    /**
+     * Asks whoever works in it to stop, and cuts what they wait for. Never an interruption: that would
+     * close production's files under the reader.
+     */
+    public void stop() {
+        stopped = true;
+        channels.close();
+    }
+
+    /** @throws InterruptedException after {@link #stop} */
+    void requireGoingOn() throws InterruptedException {
+        if (stopped) {
+            throw new InterruptedException("the rehearsal was stopped");
+        }
+    }
+
+    /** Ends everything and removes the folder. */
+    @Override
+    public void close() {
+        for (AutoCloseable part : parts.reversed()) {
+            try {
+                part.close();
+            } catch (Exception e) {
+                LOG.warn("Closing a part of a sandbox failed: {}", e.toString());
+            }
+        }
+        parts.clear();
+        try {
+            remove(folder);
+        } catch (IOException e) {
+            LOG.warn("The sandbox {} is removed at the next start: {}", folder, e.toString());
+        }
+    }
+
+    /** Removes a folder, where there is one: also what a node that died left behind. */
+    public static void remove(Path folder) throws IOException {
+        if (!Files.exists(folder)) {
+            return;
+        }
+        try (Stream<Path> all = Files.walk(folder)) {
+            for (Path path : all.sorted(Comparator.reverseOrder()).toList()) {
+                Files.deleteIfExists(path);
+            }
+        } catch (UncheckedIOException e) {
+            throw new IOException("Cannot remove " + folder, e);
+        }
+    }
+}

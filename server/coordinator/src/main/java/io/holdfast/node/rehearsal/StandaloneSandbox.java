@@ -1,0 +1,89 @@
+package io.holdfast.node.rehearsal;
+
+import io.holdfast.modeswitch.SiteConfig;
+import io.holdfast.replication.raft.RaftHost;
+import io.holdfast.replication.raft.RaftSettings;
+import io.holdfast.replication.raft.StorageIncarnation;
+import io.holdfast.replication.state.ClusterState;
+import io.holdfast.replication.state.LogTail;
+import io.holdfast.replication.state.StateCommand;
+import io.holdfast.standard.Endpoint;
+import io.holdfast.standard.Epoch;
+import io.holdfast.standard.NodeAddress;
+import io.holdfast.transport.epoch.EpochGuard;
+import io.holdfast.transport.tls.TlsMaterial;
+import java.io.IOException;
+import java.nio.file.Path;
+import java.time.InstantSource;
+import java.util.Set;
+import java.util.UUID;
+import java.util.concurrent.atomic.AtomicReference;
+import java.util.random.RandomGenerator;
+import java.util.stream.Collectors;
+
+/** A sandbox without a node beside it: a promise and a Raft server on this machine's loopback, and a record from elsewhere. */
+public final class StandaloneSandbox {
+    private static final String HOST = "127.0.0.1";
+
+    private StandaloneSandbox() {}
+
+    /**
+     * Takes over from a record, and commits a write.
+     *
+     * @param folder for its files; the caller removes it
+     * @param promise above which, and at whose site
+     * @param tls of role {@code rehearsal}, named after a node of that site
+     * @return the sandbox's epoch
+     * @throws IOException what a recovered node would have met
+     */
+    public static Epoch takeOver(
+            Path folder,
+            LogTail tail,
+            Epoch promise,
+            TlsMaterial tls,
+            InstantSource clock,
+            RandomGenerator random)
+            throws IOException, InterruptedException {
+        String node = tls.identity().id();
+        Path raftFolder = folder.resolve("raft");
+        AtomicReference<String> broken = new AtomicReference<>("");
+        ClusterState before = tail.materialize();
+        Set<String> peers =
+                before.mbr().orElseThrow().nodes(promise.site().peer()).stream()
+                        .map(NodeAddress::id)
+                        .collect(Collectors.toSet());
+        long patience = SiteConfig.ATTEMPT_MILLIS;
+        try (RaftHost raft =
+                RaftHost.start(
+                        node,
+                        StorageIncarnation.readOrCreate(raftFolder, UUID::randomUUID),
+                        raftFolder,
+                        Endpoint.of(HOST, RehearsalSandbox.freePort(HOST, random)),
+                        tls,
+                        RaftSettings.LOOPBACK,
+                        clock,
+                        broken::set)) {
+            SandboxFailover site =
+                    new SandboxFailover(
+                            new SandboxFailover.Environment(
+                                    node,
+                                    folder,
+                                    tail,
+                                    EpochGuard.create(folder.resolve("promise"), promise),
+                                    raft,
+                                    () -> String.valueOf(broken.get())),
+                            new SiteConfig(
+                                    promise.site(),
+                                    node,
+                                    Set.of(node),
+                                    peers,
+                                    patience,
+                                    patience,
+                                    patience),
+                            (_, _) -> {});
+            Epoch epoch = site.promote(before.epoch(), clock.millis()).epoch();
+            var _ = site.write(new StateCommand.AuditNote("rehearsal", "first write", node));
+            return epoch;
+        }
+    }
+}

@@ -1,0 +1,142 @@
+package io.holdfast.node.retention;
+
+import io.holdfast.agent.proto.v1.CollectorStatusReply;
+import io.holdfast.agent.proto.v1.GcStanding;
+import io.holdfast.node.site.PeerMonitor;
+import io.holdfast.node.state.StateQueries;
+import io.holdfast.node.stores.StoreGcClients;
+import io.holdfast.node.stores.StoreGcClients.Response;
+import io.holdfast.replication.site.NodeDescription;
+import io.holdfast.replication.state.AbandonedSite;
+import io.holdfast.replication.state.ClusterState;
+import io.holdfast.replication.state.DivergenceReport;
+import io.holdfast.replication.state.FailedOverStorage;
+import io.holdfast.replication.state.ReplicationStatus;
+import io.holdfast.standard.Site;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Optional;
+import java.util.OptionalLong;
+import java.util.Set;
+import java.util.TreeSet;
+
+/** The leader's facts about each site that allow or freeze deletion there (GC.md, G4). Thread-safe. */
+final class GcPreconditions {
+
+    private final Site site;
+    private final PeerMonitor watch;
+    private final StoreGcClients collectors;
+    private final Duration delay;
+
+    /** @param delay after which a site that an operator has abandoned counts as lost */
+    GcPreconditions(Site site, PeerMonitor watch, StoreGcClients collectors, Duration delay) {
+        this.site = site;
+        this.watch = watch;
+        this.collectors = collectors;
+        this.delay = delay;
+    }
+
+    /** What the leader knows of a store's site. */
+    GcStanding standing(StateQueries lookup, StoreGcClients.Store store) {
+        ClusterState state = lookup.state();
+        boolean alone = abandoned(state).isPresent() || noOtherSite(state);
+        String role = role(state, store);
+        Set<String> pins = new TreeSet<>();
+        if (state.draining().isPresent()) {
+            pins.add("a switchover under way");
+        }
+        if (state.repl().mode() == ReplicationStatus.Mode.CATCHUP && !alone) {
+            pins.add("the other site, which receives what it lacks");
+        }
+        state.storageMoves().stream()
+                .filter(FailedOverStorage::isActive)
+                .forEach(m -> pins.add("the healing of storage " + m.storage()));
+        state.reports().stream()
+                .filter(DivergenceReport::isOpen)
+                .forEach(r ->
+                        pins.add(
+                                "the report of the return of site "
+                                        + r.epoch().site().word()
+                                        + ", which is not signed"));
+        return GcStanding.newBuilder()
+                .setSettled(role.equals("ACTIVE") || role.equals("STANDBY"))
+                .setRole(role)
+                .setOutOfSyncMillis(alone ? 0 : outOfSyncMillis(state))
+                .setForced(state.forcedMicros() != 0 && abandoned(state).isEmpty())
+                .addAllPins(pins)
+                .build();
+    }
+
+    OptionalLong skew(ClusterState state, List<Response> seen) {
+        return StoreGcClients.skewMillis(seen, abandoned(state).map(AbandonedSite::site));
+    }
+
+    /** A site that was declared lost counts as lost here once the delay is over: it may still be heard, and ends it. */
+    Optional<AbandonedSite> abandoned(ClusterState state) {
+        return state.abandoned()
+                .filter(a -> collectors.nowMicros() - a.timeMicros() >= delay.toMillis() * 1_000);
+    }
+
+    boolean noOtherSite(ClusterState state) {
+        return state.mbr().filter(m -> !m.nodes(site.peer()).isEmpty()).isEmpty();
+    }
+
+    /** The role of a store's site in this epoch, or what keeps it from being settled in it. */
+    private String role(ClusterState state, StoreGcClients.Store store) {
+        if (store.site() == site) {
+            return state.draining().isPresent() ? "DRAINING" : "ACTIVE";
+        }
+        List<PeerMonitor.PeerStatus> nodes =
+                watch.of(store.site()).stream().filter(PeerMonitor.PeerStatus::reachable).toList();
+        if (nodes.isEmpty()) {
+            return "SILENT";
+        }
+        for (PeerMonitor.PeerStatus node : nodes) {
+            String role = node.description().map(NodeDescription::state).orElse("UNKNOWN");
+            if (!role.equals("STANDBY")) {
+                return role;
+            }
+            if (!node.description()
+                    .flatMap(NodeDescription::epoch)
+                    .equals(Optional.of(state.epoch()))) {
+                return "STANDBY of an older epoch";
+            }
+        }
+        return "STANDBY";
+    }
+
+    /** What the log says, or silence that the log does not know of yet. */
+    private long outOfSyncMillis(ClusterState state) {
+        long now = collectors.nowMicros();
+        long recorded =
+                state.repl().mode() == ReplicationStatus.Mode.SYNC
+                        ? 0
+                        : now - state.repl().sinceMicros();
+        long silent = now - watch.lastContactMicros().orElse(0L);
+        return Math.max(recorded, silent) / 1_000;
+    }
+
+    /** Why a sweep would be refused, as far as leader and store know now. */
+    static List<String> freezes(GcStanding standing, CollectorStatusReply status) {
+        List<String> reasons = new ArrayList<>();
+        if (!standing.getSettled()) {
+            reasons.add("the site is " + standing.getRole() + " and not settled in this epoch");
+        }
+        if (standing.getOutOfSyncMillis() > status.getGraceMillis()) {
+            reasons.add(
+                    "replication has not been SYNC for "
+                            + standing.getOutOfSyncMillis() / 1_000
+                            + " s");
+        }
+        if (standing.getForced()) {
+            reasons.add("the epoch was forced and the other site is not reconciled");
+        }
+        Set<String> pins = new TreeSet<>(standing.getPinsList());
+        pins.addAll(status.getPinsList());
+        if (!pins.isEmpty()) {
+            reasons.add("pinned by " + String.join(", ", pins));
+        }
+        return reasons;
+    }
+}

@@ -1,0 +1,125 @@
+package io.holdfast.node.retention;
+
+import io.holdfast.catalog.CatalogFilter;
+import io.holdfast.catalog.CatalogPiece;
+import io.holdfast.node.api.ApiException;
+import io.holdfast.node.state.CatalogResponses;
+import io.holdfast.node.state.ClusterLog;
+import io.holdfast.node.state.PeerClients;
+import io.holdfast.node.state.StateQueries;
+import io.holdfast.node.stores.CatalogRowBuilder;
+import io.holdfast.replication.state.AwaitedPieces;
+import io.holdfast.replication.state.ClusterState;
+import io.holdfast.replication.state.JobRecord;
+import io.holdfast.replication.state.JobState;
+import io.holdfast.replication.state.StateCommand;
+import io.holdfast.standard.Endpoint;
+import io.holdfast.standard.Identifier;
+import io.holdfast.transport.wire.RemoteException;
+import java.util.List;
+import java.util.Optional;
+import java.util.UUID;
+import java.util.function.Function;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Backups that a catalog lists while the record says that their job made none: the leader was lost between the row and the
+ * job's end. The collector would take such a piece for nobody's, and a row without its piece holds up every new catalog and
+ * store. So the record takes it in; its storage had confirmed it before the row was written. Costs a look-up for each row.
+ */
+final class OrphanCatalogRows {
+    private static final Logger LOG = LoggerFactory.getLogger(OrphanCatalogRows.class);
+
+    private OrphanCatalogRows() {}
+
+    /**
+     * The same for the passive site's rows of revoked clients. Nobody waits for these to arrive, and a row whose job the record has
+     * not got would count as protected in the end. Not before a site that was lost has handed over its own.
+     */
+    static void adoptPassive(ClusterLog log, PeerClients peers) {
+        StateQueries lookup = StateQueries.in(log.state());
+        if (lookup.state().forcedMicros() != 0) {
+            return;
+        }
+        for (UUID client : new AwaitedPieces(lookup.state()).revokedClients()) {
+            CatalogResponses<CatalogPiece> asked =
+                    CatalogResponses.passive(
+                            peers,
+                            lookup,
+                            catalog -> catalog.listAll(CatalogFilter.all().ofClient(client)));
+            adopt(
+                    log,
+                    peers,
+                    asked.found(),
+                    row ->
+                            PeerClients.storageAt(
+                                    lookup, row, lookup.state().epoch().site().peer()));
+            if (!asked.silent().isEmpty()) {
+                return;
+            }
+        }
+    }
+
+    /** Writes those into the record that their store still has. */
+    static void adopt(ClusterLog log, PeerClients peers, List<CatalogPiece> listed) {
+        StateQueries lookup = StateQueries.in(log.state());
+        adopt(log, peers, listed, row -> Optional.of(lookup.physical(row).endpoint()));
+    }
+
+    private static void adopt(
+            ClusterLog log,
+            PeerClients peers,
+            List<CatalogPiece> listed,
+            Function<Identifier, Optional<Endpoint>> stores) {
+        for (JobRecord job : unrecorded(log.state(), listed)) {
+            try {
+                Optional<Endpoint> store =
+                        stores.apply(Identifier.parse(job.row().orElseThrow().location()));
+                // The question also takes back the marks that the piece has got.
+                if (store.isPresent()
+                        && peers.storage(store.get())
+                                .holds(job.id(), job.pieceHeader().orElseThrow())) {
+                    log.submit(new StateCommand.PieceRecovered(job, log.lineage()));
+                } else {
+                    LOG.warn(
+                            "Piece {} is listed, and not in its store. See: holdfast expire --help",
+                            job.row().orElseThrow().piece());
+                }
+            } catch (RemoteException | ApiException e) {
+                LOG.info("The piece of job {} is taken in later: {}", job.id(), e.getMessage());
+            }
+        }
+    }
+
+    /** Their jobs, as the record should have them. Pure. */
+    static List<JobRecord> unrecorded(ClusterState state, List<CatalogPiece> listed) {
+        AwaitedPieces awaited = new AwaitedPieces(state);
+        return listed.stream()
+                .filter(piece -> piece.forgotten().isEmpty())
+                .map(CatalogPiece::row)
+                .filter(row -> state.expiry(row.piece()).isEmpty())
+                .filter(row ->
+                        RetentionService.jobOf(row.record())
+                                .filter(id ->
+                                        state.job(id)
+                                                .map(job ->
+                                                        job.state() != JobState.OPEN
+                                                                && !job.state().isComplete())
+                                                .orElseGet(() ->
+                                                        awaited.isRevokedSince(
+                                                                        row.record().client(),
+                                                                        row.record()
+                                                                                .backupTimeMicros())
+                                                                && state.forcedMicros() == 0
+                                                                && !state.isForgotten(id)))
+                                .isPresent())
+                .flatMap(row ->
+                        CatalogRowBuilder.jobOf(
+                                state,
+                                row,
+                                "Stored and listed just before the job was interrupted; its agent's report is lost.")
+                                .stream())
+                .toList();
+    }
+}

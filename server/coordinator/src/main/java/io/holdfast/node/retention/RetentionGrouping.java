@@ -1,0 +1,90 @@
+package io.holdfast.node.retention;
+
+import io.holdfast.chunk.gc.RetentionPlan.Counting;
+import io.holdfast.node.api.ApiException;
+import io.holdfast.node.state.StateQueries;
+import io.holdfast.replication.state.JobRecord;
+import io.holdfast.standard.BackupRules;
+import io.holdfast.standard.CatalogRecord;
+import io.holdfast.standard.ClientResource;
+import io.holdfast.standard.ScheduleResource;
+import java.time.ZoneId;
+import java.util.HashMap;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+import java.util.UUID;
+
+/**
+ * Tells retention how to count each backup: in the zone of its client's schedule, and also for the client's other lists of sources
+ * that it holds completely. Otherwise the last backups before a source was added would stay for ever. Not thread-safe.
+ */
+final class RetentionGrouping {
+    private final StateQueries lookup;
+
+    /** For each client, the sources of each series of its regular backups. */
+    private final Map<UUID, Map<String, List<String>>> lists = new HashMap<>();
+
+    RetentionGrouping(StateQueries lookup, List<CatalogRecord> backups) {
+        this.lookup = lookup;
+        for (CatalogRecord backup : backups) {
+            if (isRegular(backup)) {
+                lists.computeIfAbsent(backup.client(), _ -> new HashMap<>())
+                        .computeIfAbsent(RetentionService.series(backup), _ -> sources(backup));
+            }
+        }
+    }
+
+    Counting of(CatalogRecord backup) {
+        Optional<StateQueries.Client> client = lookup.client(backup.client());
+        Map<String, List<String>> others = lists.getOrDefault(backup.client(), Map.of());
+        Set<String> held = new HashSet<>();
+        if (client.isPresent() && others.size() > 1 && isRegular(backup)) {
+            BackupRules rules = client.get().view().rules();
+            List<String> own = sources(backup);
+            others.forEach((series, sources) -> {
+                if (sources.stream().allMatch(source -> holds(own, source, rules))) {
+                    held.add(series);
+                }
+            });
+            held.remove(RetentionService.series(backup));
+        }
+        return new Counting(client.flatMap(this::zone), held);
+    }
+
+    /** A folder above a source is known to hold it only where no rule can leave it out. */
+    private static boolean holds(List<String> sources, String source, BackupRules rules) {
+        boolean takesAll =
+                rules.exclude().isEmpty()
+                        && !rules.oneFileSystem()
+                        && !rules.excludeCaches()
+                        && rules.excludeLarger().isEmpty();
+        return sources.contains(source)
+                || (takesAll
+                        && sources.stream().anyMatch(above -> ClientResource.isIn(source, above)));
+    }
+
+    /** Whether a backup has all the sources that its client then had, and lacks nothing. */
+    private static boolean isRegular(CatalogRecord backup) {
+        return JobRecord.isWhole(backup)
+                && !backup.optional().containsKey(JobRecord.LEFT_OUT)
+                && !backup.optional().containsKey(JobRecord.PARTIAL);
+    }
+
+    private static List<String> sources(CatalogRecord backup) {
+        return backup.optional()
+                .getOrDefault(CatalogRecord.SOURCES, backup.dataPiece())
+                .lines()
+                .toList();
+    }
+
+    private Optional<ZoneId> zone(StateQueries.Client client) {
+        try {
+            return lookup.schedule(client).map(ScheduleResource::zone);
+        } catch (ApiException e) {
+            return Optional.empty(); // its group is gone, so nothing of it expires
+        }
+    }
+}

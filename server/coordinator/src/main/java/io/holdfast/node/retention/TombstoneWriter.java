@@ -1,0 +1,110 @@
+package io.holdfast.node.retention;
+
+import io.holdfast.catalog.CatalogPiece;
+import io.holdfast.node.state.ClusterLog;
+import io.holdfast.node.state.PeerClients;
+import io.holdfast.node.state.StateQueries;
+import io.holdfast.replication.state.ExpiredPiece;
+import io.holdfast.standard.Endpoint;
+import io.holdfast.standard.Site;
+import io.holdfast.transport.wire.RemoteException;
+import java.util.EnumMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+import java.util.UUID;
+import java.util.concurrent.ConcurrentHashMap;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/** Writes the tombstones of expired pieces into the catalogs, and tracks their replication. Thread-safe; blocks. */
+final class TombstoneWriter {
+    private static final Logger LOG = LoggerFactory.getLogger(TombstoneWriter.class);
+    private static final int MAX_REASON = 1_000;
+
+    private final ClusterLog log;
+    private final PeerClients peers;
+
+    /** Pieces whose tombstone was seen in the catalogs of a site; a tombstone never goes. */
+    private final Map<Site, Set<UUID>> buried = new EnumMap<>(Site.class);
+
+    TombstoneWriter(ClusterLog log, PeerClients peers) {
+        this.log = log;
+        this.peers = peers;
+        for (Site site : Site.values()) {
+            buried.put(site, ConcurrentHashMap.newKeySet());
+        }
+    }
+
+    /**
+     * Puts tombstones for those of these expiries that no site keeps into the active catalogs, and looks
+     * where they have come to. Call it only with expiries that no forced move can take back.
+     */
+    void bury(StateQueries lookup, List<ExpiredPiece> expiries) {
+        tombstones(lookup, expiries, true);
+    }
+
+    /** Looks where the tombstones of these expiries have come to. */
+    void look(StateQueries lookup, List<ExpiredPiece> expiries) {
+        tombstones(lookup, expiries, false);
+    }
+
+    private void tombstones(StateQueries lookup, List<ExpiredPiece> expiries, boolean write) {
+        Site active = lookup.state().epoch().site();
+        for (Site site : List.of(active, active.peer())) {
+            Set<UUID> there = java.util.Objects.requireNonNull(buried.get(site));
+            expiries.stream().filter(ExpiredPiece::isUnlisted).forEach(e -> there.add(e.piece()));
+            List<ExpiredPiece> left =
+                    expiries.stream()
+                            .filter(ExpiredPiece::isEverywhere)
+                            .filter(e -> !there.contains(e.piece()))
+                            .toList();
+            if (left.isEmpty()) {
+                continue;
+            }
+            for (Endpoint endpoint : PeerClients.at(lookup, lookup.catalogAddresses(), site)) {
+                try {
+                    bury(endpoint, left, write && site == active, there);
+                } catch (RemoteException e) {
+                    if (e instanceof RemoteException.Refused refused) {
+                        log.refusedBy("catalog " + endpoint, refused);
+                    }
+                    LOG.debug("No tombstones at {} yet: {}", endpoint, e.getMessage());
+                }
+            }
+        }
+    }
+
+    private void bury(
+            Endpoint endpoint, List<ExpiredPiece> expiries, boolean write, Set<UUID> there)
+            throws RemoteException {
+        var catalog = peers.catalog(endpoint);
+        for (ExpiredPiece expiry : expiries) {
+            Optional<CatalogPiece> found = catalog.get(expiry.piece());
+            if (found.isEmpty()) {
+                continue;
+            }
+            if (found.get().forgotten().isEmpty() && write) {
+                var _ = catalog.forget(expiry.piece(), cut(expiry.reason()));
+                there.add(expiry.piece());
+            } else if (found.get().forgotten().isPresent()) {
+                there.add(expiry.piece());
+            }
+        }
+    }
+
+    private static String cut(String reason) {
+        return reason.substring(0, Math.min(reason.length(), MAX_REASON));
+    }
+
+    /** Whether the catalog of a site was seen to have a piece's tombstone. */
+    boolean isBuried(Site site, UUID piece) {
+        return java.util.Objects.requireNonNull(buried.get(site)).contains(piece);
+    }
+
+    /** Forgets what is over. */
+    void settled(List<UUID> pieces) {
+        buried.values().forEach(set -> pieces.forEach(set::remove));
+    }
+}

@@ -1,0 +1,94 @@
+package io.holdfast.node.retention;
+
+import com.google.common.collect.Lists;
+import io.holdfast.node.state.ClusterLog;
+import io.holdfast.replication.state.ClusterState;
+import io.holdfast.replication.state.PendingExpiry;
+import io.holdfast.replication.state.StateCommand;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Optional;
+import java.util.UUID;
+
+/**
+ * The period in which {@code undelete} can take back what retention ends. An expiry is final, so retention first announces it as an
+ * {@link PendingExpiry}, and decides again when that is due.
+ */
+final class UndeletePeriod {
+    private static final String WHO = "retention";
+    private static final String REASON = "its policy no longer keeps it";
+
+    /** Leaves room for the endings of operators. Beyond it, backups expire without notice. */
+    private static final int MOST = ClusterState.MAX_ENDINGS / 2;
+
+    private final ClusterLog log;
+    private final Duration period;
+
+    UndeletePeriod(ClusterLog log, Duration period) {
+        this.log = log;
+        this.period = period;
+    }
+
+    /** Whether retention made this ending, and not an operator. */
+    static boolean isOne(PendingExpiry ending) {
+        return ending.piece().isPresent() && ending.reason().equals(REASON);
+    }
+
+    /** Announces the end of these backups where that is new, and returns those that are to expire now. */
+    List<StateCommand.Expiring> announce(List<StateCommand.Expiring> unwanted, long nowMicros) {
+        if (period.isZero()) {
+            return unwanted;
+        }
+        ClusterState state = log.state();
+        int room = MOST - state.endings().size();
+        List<StateCommand.Expiring> fresh = new ArrayList<>();
+        List<StateCommand.Expiring> due = new ArrayList<>();
+        for (StateCommand.Expiring one : unwanted) {
+            Optional<PendingExpiry> ending = state.ending(one.piece());
+            if (ending.isEmpty() && fresh.size() < room) {
+                fresh.add(one);
+            } else if (ending.isEmpty() || ending.get().dueMicros() <= nowMicros) {
+                due.add(one);
+            }
+        }
+        for (List<StateCommand.Expiring> some : Lists.partition(fresh, StateCommand.MAX_EXPIRING)) {
+            log.submit(
+                    new StateCommand.EndLater(
+                            some,
+                            Optional.empty(),
+                            nowMicros + period.toMillis() * 1_000,
+                            WHO,
+                            REASON));
+        }
+        return due;
+    }
+
+    /** Withdraws the notices of those among these backups that have one. */
+    void withdraw(List<UUID> kept) {
+        for (List<UUID> some : Lists.partition(announced(kept), StateCommand.MAX_EXPIRING)) {
+            log.submit(new StateCommand.TakeBack(some, WHO, "it is kept again"));
+        }
+    }
+
+    /** Puts a hold on those that have a notice; otherwise the next round would end them again. */
+    void hold(List<UUID> ids, String who) {
+        for (UUID piece : announced(ids)) {
+            log.submit(
+                    new StateCommand.HoldAdd(
+                            UUID.randomUUID(),
+                            Optional.of(piece),
+                            Optional.empty(),
+                            who,
+                            "undeleted after retention had ended it"));
+        }
+    }
+
+    private List<UUID> announced(List<UUID> ids) {
+        ClusterState state = log.state();
+        return ids.stream()
+                .filter(id -> state.ending(id).filter(UndeletePeriod::isOne).isPresent())
+                .distinct()
+                .toList();
+    }
+}

@@ -1,0 +1,44 @@
+package io.holdfast.node.site;
+
+import io.holdfast.modeswitch.EpochChangeKind;
+import io.holdfast.modeswitch.SiteEvent;
+import io.holdfast.replication.raft.RaftListener;
+import io.holdfast.replication.state.ClusterState;
+import io.holdfast.replication.state.StateCommand;
+import io.holdfast.standard.Mbr;
+import java.util.Optional;
+import java.util.UUID;
+import java.util.function.Consumer;
+import java.util.function.Supplier;
+
+/**
+ * Keeps the MBR file and the site state machine in sync with Raft's events and the applied state.
+ *
+ * @param lineage the one that this node works with; others are not listened to
+ * @param machine takes events
+ * @param mbr takes the newest record
+ */
+public record AppliedStateListener(
+        Supplier<UUID> lineage, Consumer<SiteEvent> machine, Consumer<Mbr> mbr)
+        implements RaftListener {
+    @Override
+    public void applied(UUID of, long term, long index, ClusterState state) {
+        if (!of.equals(lineage.get()) || !state.isSeeded()) {
+            return;
+        }
+        state.mbr().ifPresent(mbr);
+        handedOver(of, state).ifPresent(machine);
+    }
+
+    /** The planned move that ends a lineage; empty while it goes on. */
+    static Optional<SiteEvent.SwitchoverApplied> handedOver(UUID of, ClusterState state) {
+        if (state.epochs().isEmpty()) {
+            return Optional.empty();
+        }
+        StateCommand.EpochChange change = state.epochs().getLast().change();
+        return change.lineage().equals(of) || change.kind() != EpochChangeKind.PLANNED
+                ? Optional.empty()
+                : Optional.of(
+                        new SiteEvent.SwitchoverApplied(change.epoch(), change.coordinator()));
+    }
+}

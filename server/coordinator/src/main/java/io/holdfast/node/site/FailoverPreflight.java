@@ -1,0 +1,193 @@
+package io.holdfast.node.site;
+
+import io.holdfast.modeswitch.SiteRole;
+import io.holdfast.modeswitch.SiteState;
+import io.holdfast.node.api.Moment;
+import io.holdfast.node.api.PreflightView;
+import io.holdfast.node.state.ClusterStateStore;
+import io.holdfast.node.state.StateQueries;
+import io.holdfast.node.view.ApiViews;
+import io.holdfast.replication.site.NodeDescription;
+import io.holdfast.replication.state.ClusterState;
+import io.holdfast.standard.Epoch;
+import io.holdfast.standard.Mbr;
+import io.holdfast.standard.Site;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Optional;
+import java.util.function.Supplier;
+
+/** The checks before a failover: what a node sees, and whether it may take over. Changes nothing. */
+final class FailoverPreflight {
+    private final String self;
+    private final String host;
+    private final Site site;
+    private final ClusterStateStore log;
+    private final SiteDependencies.PeerReports watch;
+    private final Supplier<Mbr> mbr;
+
+    FailoverPreflight(
+            String self,
+            String host,
+            Site site,
+            ClusterStateStore log,
+            SiteDependencies.PeerReports watch,
+            Supplier<Mbr> mbr) {
+        this.self = self;
+        this.host = host;
+        this.site = site;
+        this.log = log;
+        this.watch = watch;
+        this.mbr = mbr;
+    }
+
+    /** Looks at every other node now. */
+    PreflightView look(SiteController controller) {
+        watch.round();
+        SiteState state = controller.state();
+        ClusterState cluster = log.state();
+        StateQueries lookup = StateQueries.in(cluster);
+        List<String> refusals = new ArrayList<>();
+        List<String> seen = new ArrayList<>();
+        PreflightView.Verdict verdict = PreflightView.Verdict.ALLOWED;
+        for (PeerMonitor.PeerStatus peer : watch.of(site.peer())) {
+            seen.add(sighting(peer));
+            if (peer.reachable() && verdict == PreflightView.Verdict.ALLOWED) {
+                verdict = PreflightView.Verdict.NEEDS_FORCE;
+                refusals.add(
+                        "Node "
+                                + peer.node().id()
+                                + " of site "
+                                + site.peer().word()
+                                + " answers. Use switchover for a planned move, or --force if that"
+                                + " site must not go on");
+            }
+        }
+        Optional<String> force = onlyByForce(state);
+        if (force.isPresent()) {
+            verdict = PreflightView.Verdict.NEEDS_FORCE;
+            refusals.addFirst(force.get());
+        }
+        Optional<String> never = neverHere(state);
+        if (never.isPresent()) {
+            verdict = PreflightView.Verdict.REFUSED;
+            refusals.addFirst(never.get());
+        }
+        Epoch highest = highest(state);
+        return new PreflightView(
+                self,
+                site.word(),
+                state.role().name(),
+                controller.epoch().toString(),
+                highest.successor(site).toString(),
+                verdict,
+                refusals,
+                seen,
+                cluster.repl().mode().name(),
+                cluster.repl().sinceMicros() == 0 ? null : Moment.of(cluster.repl().sinceMicros()),
+                watch.lastContactMicros().map(Moment::of).orElse(null),
+                ApiViews.ledgerAhead(cluster, watch.lastContactMicros()),
+                ApiViews.goOn(lookup, site),
+                ApiViews.suspended(lookup, site),
+                ApiViews.unmapped(lookup, site));
+    }
+
+    private Epoch highest(SiteState state) {
+        Epoch highest = state.seen();
+        for (PeerMonitor.PeerStatus peer : watch.all()) {
+            Optional<Epoch> promise = peer.description().flatMap(NodeDescription::promise);
+            if (promise.isPresent() && promise.get().compareTo(highest) > 0) {
+                highest = promise.get();
+            }
+        }
+        return highest;
+    }
+
+    /** Why not even force helps: this node stands at no site of the MBR, or is active already. */
+    private Optional<String> neverHere(SiteState state) {
+        boolean listed =
+                mbr.get().nodes(site).stream()
+                        .anyMatch(n -> n.id().equals(self) && n.host().equals(host));
+        if (!listed) {
+            return Optional.of(
+                    "The MBR does not list node "
+                            + self
+                            + " at "
+                            + host
+                            + " under site "
+                            + site.word()
+                            + ": only a node whose own address stands there may take over. Correct"
+                            + " the node's configuration, or the MBR");
+        }
+        if (state.config().leaves()) {
+            return Optional.of("This site is removed from the cluster, and takes over no more");
+        }
+        if (!log.state().isSeeded()) {
+            return Optional.of(
+                    "This node has never received the cluster's record: there is nothing to take"
+                            + " over");
+        }
+        return switch (state.role()) {
+            case STANDBY, AWAIT_CONFIRM, FENCED, RECONCILING -> Optional.empty();
+            case DRAINING ->
+                    handsOver(state)
+                            ? Optional.empty()
+                            : Optional.of(
+                                    "This site is DRAINING for a switchover; run failover at the"
+                                            + " other one, or wait until the switchover ends");
+            case ACTIVE -> Optional.of("This site is ACTIVE already, in epoch " + state.epoch());
+            case WITNESS -> Optional.of("A witness stores no backup and is never active");
+            case BOOT, SEALING, PROMOTING ->
+                    Optional.of(
+                            "This site is "
+                                    + state.role()
+                                    + "; wait until it is STANDBY (see: holdfast status)");
+        };
+    }
+
+    /** Past the barrier of a planned move: from there only force takes it back (T8f). */
+    static boolean handsOver(SiteState state) {
+        return state.role() == SiteRole.DRAINING
+                && !state.group().stretched()
+                && state.attempt()
+                        .map(SiteState.Attempt::stage)
+                        .filter(s -> s == SiteState.Stage.SEAL || s == SiteState.Stage.HANDOVER)
+                        .isPresent();
+    }
+
+    /** What force costs beyond the other site's answer: T5f, T8f. */
+    private static Optional<String> onlyByForce(SiteState state) {
+        return switch (state.role()) {
+            case FENCED, RECONCILING ->
+                    Optional.of(
+                            "This site is "
+                                    + state.role()
+                                    + " below epoch "
+                                    + state.promise()
+                                    + ". Let it join the active site. If that is lost for good,"
+                                    + " --force goes on from what this site has; what only the"
+                                    + " other one acknowledged is missing until it returns");
+            case DRAINING ->
+                    Optional.of(
+                            "This site hands over to the other one. If that is lost, --force takes"
+                                    + " the switchover back in a new epoch");
+            case BOOT, AWAIT_CONFIRM, STANDBY, ACTIVE, SEALING, PROMOTING, WITNESS ->
+                    Optional.empty();
+        };
+    }
+
+    private static String sighting(PeerMonitor.PeerStatus peer) {
+        String who = peer.node().id() + " at " + peer.node().host() + ":" + peer.node().sitePort();
+        if (!peer.reachable()) {
+            return who + " does not answer";
+        }
+        return who
+                + " answers: "
+                + peer.description()
+                        .map(d ->
+                                d.state()
+                                        + ", promise "
+                                        + d.promise().map(Epoch::toString).orElse("none"))
+                        .orElse("");
+    }
+}

@@ -1,0 +1,33 @@
+package io.holdfast.node.site;
+
+import io.holdfast.replication.state.ClusterState;
+import io.holdfast.replication.state.JobRecord;
+import io.holdfast.replication.state.StateCommand;
+import io.holdfast.standard.Site;
+import java.util.Optional;
+
+/** Who has declared that the other site need not be waited for, and why that still holds. */
+record SiteWaitWaiver(String who, String why) {
+    /** Declared lost, added and empty still, or lost to a failover and never level since: what was done here stands nowhere else. */
+    static Optional<SiteWaitWaiver> of(ClusterState state, Site own) {
+        String other = "site " + own.peer().word();
+        if (state.isAbandoned(own.peer())) {
+            return state.abandoned()
+                    .map(a -> new SiteWaitWaiver(a.who(), other + " was declared lost"));
+        }
+        if (!state.hasOneSite()
+                && !state.hasFilledDr()
+                && own == Site.LOCAL
+                && state.jobs().stream().noneMatch(JobRecord::isProtected)) {
+            return Optional.of(
+                    new SiteWaitWaiver("site add", other + " is new, and has no backup yet"));
+        }
+        if (state.forcedMicros() == 0 || state.epoch().site() != own) {
+            return Optional.empty();
+        }
+        StateCommand.EpochChange taken = state.epochs().getLast().change();
+        return Optional.of(
+                new SiteWaitWaiver(
+                        taken.operator(), other + " was given up, and has not been level since"));
+    }
+}

@@ -1,0 +1,167 @@
+package io.holdfast.node.state;
+
+import com.google.common.hash.Hashing;
+import io.holdfast.node.api.Caller;
+import io.holdfast.node.init.UserAccount;
+import io.holdfast.replication.state.ClusterState;
+import io.holdfast.replication.state.DerivedValues;
+import io.holdfast.replication.state.JobRecord;
+import io.holdfast.replication.state.VersionedResource;
+import io.holdfast.standard.Identifier;
+import io.holdfast.standard.OwnerResource;
+import io.holdfast.standard.Resource;
+import java.nio.charset.StandardCharsets;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.UUID;
+import java.util.stream.Collectors;
+
+/** Looks up the owners of a client, and the jobs that they have requested. Pure. */
+public final class ClientOwnership {
+    /** Each is worked out once, for as long as a record has that very resource, or list of them. */
+    private static final DerivedValues.Key<OwnerResource> READ = new DerivedValues.Key<>();
+
+    private static final DerivedValues.Key<Boolean> ABLE = new DerivedValues.Key<>();
+    private static final DerivedValues.Key<Map<String, List<String>>> BY_PERSON =
+            new DerivedValues.Key<>();
+    private static final DerivedValues.Key<Map<String, List<UUID>>> BY_OWNER =
+            new DerivedValues.Key<>();
+
+    private ClientOwnership() {}
+
+    /** The typed view of an owner's resource. */
+    public static OwnerResource read(VersionedResource owner) {
+        return owner.derived().get(READ, () -> OwnerResource.of(owner.resource()));
+    }
+
+    /** The resource of the owner that a client names. */
+    public static Optional<VersionedResource> resourceOf(ClusterState state, Resource client) {
+        return state.resource(Resource.Type.OWNER, client.info().getOrDefault("owner", ""));
+    }
+
+    /** The names of the owners that each person acts for. */
+    public static Map<String, List<String>> byPerson(ClusterState state) {
+        var owners = state.resources(Resource.Type.OWNER);
+        return owners.derived()
+                .get(
+                        BY_PERSON,
+                        () -> {
+                            Map<String, List<String>> all = new HashMap<>();
+                            for (VersionedResource one : owners) {
+                                OwnerResource owner = read(one);
+                                owner.people()
+                                        .forEach(person ->
+                                                all.computeIfAbsent(person, _ -> new ArrayList<>())
+                                                        .add(owner.name()));
+                            }
+                            return all;
+                        });
+    }
+
+    /** The clients that name an owner. */
+    public static List<UUID> clientsOfOwner(ClusterState state, String owner) {
+        var clients = state.resources(Resource.Type.CLIENT);
+        return clients.derived()
+                .get(
+                        BY_OWNER,
+                        () ->
+                                clients.stream()
+                                        .map(VersionedResource::resource)
+                                        .collect(
+                                                Collectors.groupingBy(
+                                                        client ->
+                                                                client.info()
+                                                                        .getOrDefault("owner", ""),
+                                                        Collectors.mapping(
+                                                                Resource::id,
+                                                                Collectors.toList()))))
+                .getOrDefault(owner, List.of());
+    }
+
+    /** The clients of all owners that a person acts for. */
+    public static List<UUID> clientsOf(ClusterState state, String person) {
+        return byPerson(state).getOrDefault(person, List.of()).stream()
+                .flatMap(owner -> clientsOfOwner(state, owner).stream())
+                .toList();
+    }
+
+    /** The record for the current caller: a data owner's lists that person's clients alone. */
+    public static StateQueries seen(ClusterState state) {
+        StateQueries all = StateQueries.in(state);
+        return Caller.current()
+                .filter(caller -> caller.rights().isOwner())
+                .map(owner -> all.only(clientsOf(state, owner.id())))
+                .orElse(all);
+    }
+
+    /** The account of a person, if it is that of a data owner. */
+    public static Optional<Resource> account(ClusterState state, String person) {
+        return state.resource(Resource.Type.ACCOUNT, person)
+                .filter(account ->
+                        account.derived()
+                                .get(ABLE, () -> UserAccount.of(account.resource()).isOwner()))
+                .map(VersionedResource::resource);
+    }
+
+    /** Those of an owner's people who are users of the portal. */
+    public static List<String> people(ClusterState state, OwnerResource owner) {
+        return owner.people().stream()
+                .filter(person -> account(state, person).isPresent())
+                .toList();
+    }
+
+    /** The owner that a client names; empty when nobody has made one of that name. */
+    public static Optional<OwnerResource> of(ClusterState state, Resource client) {
+        return resourceOf(state, client).map(ClientOwnership::read);
+    }
+
+    /** Whether somebody is a data owner, and acts for the owner of a client. */
+    public static boolean owns(ClusterState state, Caller caller, UUID client) {
+        return caller.rights().isOwner()
+                && state.resource(client)
+                        .map(VersionedResource::resource)
+                        .filter(resource -> resource.type() == Resource.Type.CLIENT)
+                        .flatMap(resource -> of(state, resource))
+                        .filter(owner -> owner.people().contains(caller.id()))
+                        .isPresent();
+    }
+
+    /**
+     * The id of the job that an owner's operation starts. Its last 32 bits follow from the rest and from the client, so every node
+     * can tell such a job, and no owner can take the id of another one.
+     */
+    public static UUID jobId(UUID operation, UUID client) {
+        long high = operation.getMostSignificantBits();
+        long low = operation.getLeastSignificantBits() & ~0xffff_ffffL;
+        int mark =
+                Hashing.sha256()
+                        .hashString(client + " " + new UUID(high, low), StandardCharsets.UTF_8)
+                        .asInt();
+        return new UUID(high, low | Integer.toUnsignedLong(mark));
+    }
+
+    /** Whether an owner has asked for a job, or for the one that it goes on with. */
+    public static boolean haveAsked(JobRecord job) {
+        return haveAsked(job.continues().orElse(job.id()), job.client());
+    }
+
+    /** The same of a job that is yet to be opened for a client. */
+    public static boolean haveAsked(UUID job, UUID client) {
+        return job.equals(jobId(job, client));
+    }
+
+    /** Whose data a job is about: of a restore, the client whose backup it reads. Each client has a folder of its id at a device. */
+    public static UUID sourceOf(JobRecord job) {
+        return job.kind().equals("restore")
+                ? sourceOf(job.job().pairs().getFirst().input()).orElse(job.client())
+                : job.client();
+    }
+
+    /** The same of the input of a restore. */
+    public static Optional<UUID> sourceOf(Identifier input) {
+        return StateQueries.uuid(input.location().substring(input.location().lastIndexOf('/') + 1));
+    }
+}

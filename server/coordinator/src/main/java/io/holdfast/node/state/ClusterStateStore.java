@@ -1,0 +1,35 @@
+package io.holdfast.node.state;
+
+import io.holdfast.replication.raft.CommittedWrite;
+import io.holdfast.replication.state.ClusterState;
+import io.holdfast.replication.state.StateCommand;
+import io.holdfast.standard.Epoch;
+import java.time.Duration;
+import java.util.UUID;
+
+/**
+ * Read and write access to the replicated cluster state. {@link ClusterLog} is the one over Raft;
+ * tests have one in memory.
+ */
+public interface ClusterStateStore {
+    UUID lineage();
+
+    void use(UUID newLineage);
+
+    ClusterState state();
+
+    boolean leads();
+
+    long appliedIndex();
+
+    CommittedWrite submit(StateCommand command);
+
+    CommittedWrite submit(StateCommand command, UUID operation);
+
+    void submitOnceLed(StateCommand command, UUID operation) throws InterruptedException;
+
+    /** Writes a change of epoch, on condition that {@code parent} is still the epoch. */
+    void changeEpoch(StateCommand.EpochChange change, Epoch parent, UUID operation);
+
+    boolean awaitProtected(long index, Duration timeout) throws InterruptedException;
+}

@@ -1,0 +1,84 @@
+package io.holdfast.node.state;
+
+import io.holdfast.replication.raft.RaftListener;
+import io.holdfast.replication.state.ClusterState;
+import java.time.Duration;
+import java.util.UUID;
+import java.util.concurrent.locks.Condition;
+import java.util.concurrent.locks.ReentrantLock;
+import java.util.function.LongSupplier;
+
+/**
+ * Slows the polling loops of a node while it is idle. A node is <em>calm</em> when nothing has stirred it for a while; its loops
+ * then rest long, and all wake at once when something does. Whatever could bring work stirs: an entry of the log, a
+ * change of leader, a request, and, again and again, any state of the cluster that is not the one of a good day.
+ * Thread-safe.
+ */
+public final class IdleBackoff implements RaftListener {
+    /** How long after it was stirred last a node becomes calm. */
+    public static final Duration SETTLES = Duration.ofSeconds(30);
+
+    private final LongSupplier nanos;
+    private final ReentrantLock lock = new ReentrantLock();
+    private final Condition stirred = lock.newCondition();
+    private volatile long stirredAt;
+
+    /** Just stirred, by a monotonic clock of nanoseconds. */
+    public IdleBackoff(LongSupplier nanos) {
+        this.nanos = nanos;
+        this.stirredAt = nanos.getAsLong();
+    }
+
+    /** Ends every long rest. Does not block. */
+    public void stir() {
+        lock.lock();
+        try {
+            stirredAt = nanos.getAsLong();
+            stirred.signalAll();
+        } finally {
+            lock.unlock();
+        }
+    }
+
+    /** Whether nothing has stirred this node for {@link #SETTLES}. */
+    public boolean isCalm() {
+        return nanos.getAsLong() - stirredAt >= SETTLES.toNanos();
+    }
+
+    /**
+     * Pauses a loop between two rounds.
+     *
+     * @param busy the pause while the node is not calm
+     * @param calm the pause while it is; ends early when the node is stirred
+     */
+    public void rest(Duration busy, Duration calm) throws InterruptedException {
+        if (!isCalm()) {
+            Thread.sleep(busy);
+            return;
+        }
+        lock.lockInterruptibly();
+        try {
+            long left = calm.toNanos();
+            while (left > 0 && isCalm()) {
+                left = stirred.awaitNanos(left);
+            }
+        } finally {
+            lock.unlock();
+        }
+    }
+
+    @Override
+    public void applied(UUID lineage, long term, long index, ClusterState state) {
+        stir();
+    }
+
+    @Override
+    public void leaderReady(UUID lineage, long term) {
+        stir();
+    }
+
+    @Override
+    public void notLeader(UUID lineage) {
+        stir();
+    }
+}

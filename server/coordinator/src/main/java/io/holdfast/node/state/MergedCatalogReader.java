@@ -1,0 +1,199 @@
+package io.holdfast.node.state;
+
+import io.holdfast.catalog.CatalogClient;
+import io.holdfast.catalog.CatalogFilter;
+import io.holdfast.catalog.CatalogPiece;
+import io.holdfast.catalog.CatalogRow;
+import io.holdfast.node.api.CatalogApi;
+import io.holdfast.replication.state.ClusterState;
+import io.holdfast.replication.state.ExpiredPiece;
+import io.holdfast.replication.state.JobRecord;
+import io.holdfast.replication.state.JobState;
+import io.holdfast.standard.CatalogResource;
+import io.holdfast.standard.Endpoint;
+import io.holdfast.standard.Site;
+import io.holdfast.transport.wire.RemoteException;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.Comparator;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Optional;
+import java.util.Set;
+import java.util.UUID;
+import java.util.stream.Stream;
+
+/**
+ * Reads the catalogs of a site as one, for people and restores. For a catalog that is silent, the other site's one answers,
+ * and the record adds the newest backups, which may not have arrived there. Nothing may be deleted on such an answer: it can lack
+ * rows and tombstones. Thread-safe; blocks.
+ */
+public final class MergedCatalogReader {
+    /** The other site may be lost, too. */
+    private static final Duration STAND_IN = Duration.ofSeconds(5);
+
+    private final PeerClients peers;
+    private final StateQueries lookup;
+    private final Site site;
+
+    /** Those of a site. */
+    public MergedCatalogReader(PeerClients peers, StateQueries lookup, Site site) {
+        this.peers = peers;
+        this.lookup = lookup;
+        this.site = site;
+    }
+
+    /** Rows, newest first and each once, and who did not answer. */
+    public record Rows(List<CatalogRow> rows, List<CatalogApi.Silent> silent) {}
+
+    /** The newest pieces. @throws ApiException naming each silent catalog, when there is one */
+    public List<CatalogRow> whole(CatalogFilter filter, int most) {
+        return newest(rows(ask(filter, most).whole()), most);
+    }
+
+    /** The newest pieces, as far as anybody knows them. @throws ApiException when no catalog of either site answers */
+    public Rows known(CatalogFilter filter, int most) {
+        CatalogResponses<CatalogPiece> asked = ask(filter, most);
+        List<CatalogRow> rows = new ArrayList<>(rows(asked.found()));
+        List<CatalogApi.Silent> silent = new ArrayList<>();
+        for (CatalogResource catalog : lookup.catalogs()) {
+            Endpoint at = lookup.at(catalog.address(), site).orElse(catalog.address());
+            RemoteException why = asked.silent().get(at);
+            if (why != null) {
+                CatalogFilter own = filter.ofOrigin(catalog.name());
+                Optional<List<CatalogPiece>> there =
+                        atOtherSite(catalog, other -> other.newest(own, most));
+                there.ifPresent(pieces -> rows.addAll(rows(pieces)));
+                recorded(own).forEach(rows::add);
+                silent.add(silent(catalog.name(), at, why, there.isPresent()));
+            }
+        }
+        if (silent.stream().allMatch(one -> one.standIn() == null)) {
+            var _ = asked.answered();
+        }
+        return new Rows(newest(rows, most), silent);
+    }
+
+    /** The row of a piece that has not expired, from the record or the other site: for when its catalog is silent. */
+    Optional<CatalogRow> standIn(UUID piece) {
+        if (lookup.state().expiry(piece).filter(ExpiredPiece::isEverywhere).isPresent()) {
+            return Optional.empty();
+        }
+        return recorded(CatalogFilter.all())
+                .filter(row -> row.piece().equals(piece))
+                .findFirst()
+                .or(() ->
+                        lookup.catalogs().stream()
+                                .flatMap(catalog ->
+                                        atOtherSite(
+                                                catalog,
+                                                other -> other.get(piece).stream().toList())
+                                                .stream())
+                                .flatMap(List::stream)
+                                .filter(found -> found.forgotten().isEmpty())
+                                .map(CatalogPiece::row)
+                                .findFirst());
+    }
+
+    /**
+     * Whether a catalog is still needed, whatever its clients name now: for a backup that will end in it, for a piece that has not
+     * expired, or for one whose room is not free yet. A store frees nothing without the tombstone in the piece's own catalog.
+     *
+     * @throws ApiException when nobody can tell: it is silent at both sites, and the record has forgotten jobs
+     */
+    public boolean isNeeded(CatalogResource catalog) {
+        ClusterState state = lookup.state();
+        CatalogFilter own = CatalogFilter.all().ofOrigin(catalog.name());
+        if (state.jobs().stream().anyMatch(job -> willEndIn(job, catalog))
+                || !atBothSites(catalog, one -> one.newest(own, 1)).isEmpty()) {
+            return true;
+        }
+        return !state.expiries().isEmpty()
+                && atBothSites(catalog, one -> one.listAll(own.withForgotten())).stream()
+                        .anyMatch(piece -> state.expiry(piece.row().piece()).isPresent());
+    }
+
+    private static boolean willEndIn(JobRecord job, CatalogResource catalog) {
+        return job.kind().equals("backup")
+                && (job.state() == JobState.OPEN || job.awaitsSuccessor())
+                && job.job().pairs().stream()
+                        .anyMatch(pair ->
+                                pair.output().param("catalog").equals(Optional.of(catalog.name())));
+    }
+
+    private List<CatalogPiece> atBothSites(CatalogResource catalog, Question question) {
+        CatalogResponses<CatalogPiece> asked =
+                CatalogResponses.ask(
+                        Stream.of(site, site.peer())
+                                .flatMap(at -> lookup.at(catalog.address(), at).stream())
+                                .toList(),
+                        server -> question.ask(peers.catalog(server, STAND_IN)));
+        return lookup.state().keepsJobsFrom().isPresent() ? asked.answered() : asked.found();
+    }
+
+    private CatalogResponses<CatalogPiece> ask(CatalogFilter filter, int most) {
+        return CatalogResponses.ask(
+                PeerClients.at(lookup, lookup.catalogAddresses(), site),
+                server -> peers.catalog(server).newest(filter, most));
+    }
+
+    private interface Question {
+        List<CatalogPiece> ask(CatalogClient catalog) throws RemoteException;
+    }
+
+    /** Empty when the catalog has no place there, or is silent there, too. */
+    private Optional<List<CatalogPiece>> atOtherSite(CatalogResource catalog, Question question) {
+        Optional<Endpoint> there =
+                site == Site.WITNESS ? Optional.empty() : lookup.at(catalog.address(), site.peer());
+        return there.map(at ->
+                        CatalogResponses.ask(
+                                List.of(at),
+                                server -> question.ask(peers.catalog(server, STAND_IN))))
+                .filter(asked -> asked.silent().isEmpty())
+                .map(CatalogResponses::found);
+    }
+
+    private Stream<CatalogRow> recorded(CatalogFilter filter) {
+        return filter.client().map(lookup.state()::jobsOf).orElseGet(lookup.state()::jobs).stream()
+                .filter(job ->
+                        job.row().isPresent()
+                                && job.pieceHeader().isPresent()
+                                && job.expiredMicros() == 0)
+                .map(job ->
+                        new CatalogRow(job.row().orElseThrow(), job.pieceHeader().orElseThrow()))
+                .filter(row -> filter.passes(row.record()));
+    }
+
+    private CatalogApi.Silent silent(
+            String name, Endpoint at, RemoteException why, boolean hasStandIn) {
+        return new CatalogApi.Silent(
+                name,
+                at.toString(),
+                hasStandIn ? site.peer().word() : null,
+                "Catalog %s at %s did not answer (%s). Its pieces are listed as %s."
+                        .formatted(
+                                name,
+                                at,
+                                why.getMessage(),
+                                hasStandIn
+                                        ? "site " + site.peer().word() + " and the record know them"
+                                        : "far as the record remembers them"));
+    }
+
+    private static List<CatalogRow> rows(List<CatalogPiece> pieces) {
+        return pieces.stream().map(CatalogPiece::row).toList();
+    }
+
+    private static List<CatalogRow> newest(List<CatalogRow> rows, int most) {
+        Set<UUID> seen = new HashSet<>();
+        return rows.stream()
+                .filter(row -> seen.add(row.piece()))
+                .sorted(
+                        Comparator.comparingLong(
+                                        (CatalogRow row) -> row.record().backupTimeMicros())
+                                .thenComparing(CatalogRow::piece)
+                                .reversed())
+                .limit(most)
+                .toList();
+    }
+}

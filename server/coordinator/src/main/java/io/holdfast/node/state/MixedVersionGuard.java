@@ -1,0 +1,65 @@
+package io.holdfast.node.state;
+
+import io.holdfast.node.api.ApiException;
+import io.holdfast.node.init.DomainMoveFields;
+import io.holdfast.replication.state.StateCommand;
+import io.holdfast.standard.Release;
+import io.holdfast.standard.Resource;
+import java.util.Map;
+import java.util.Optional;
+import java.util.TreeMap;
+import java.util.function.Supplier;
+
+/**
+ * Refuses writes that a node of an older release cannot follow: it stops at an unknown resource type, and ignores an unknown field. Only
+ * nodes that answer count, because it takes a new resource, an invitation, to replace one that is lost. Thread-safe.
+ */
+public final class MixedVersionGuard {
+    /** Where no node is asked. */
+    public static final MixedVersionGuard NONE = new MixedVersionGuard(Map::of);
+
+    private final Supplier<Map<String, String>> versions;
+
+    /** @param versions of the other nodes that answer now, by id, as they say it */
+    public MixedVersionGuard(Supplier<Map<String, String>> versions) {
+        this.versions = versions;
+    }
+
+    /** Refuses a command that some node could not follow. @throws ApiException REFUSED, naming the node */
+    public void requireKnown(StateCommand command) {
+        if (!(command instanceof StateCommand.PutResource(Resource resource, _))) {
+            return;
+        }
+        Optional<Release> needed = since(resource);
+        if (needed.isEmpty()) {
+            return;
+        }
+        new TreeMap<>(versions.get())
+                .forEach((node, said) -> {
+                    Optional<Release> runs =
+                            Release.parse(said).filter(r -> r.compareTo(needed.get()) < 0);
+                    if (runs.isPresent()) {
+                        throw new ApiException(
+                                ApiException.Kind.REFUSED,
+                                "Refused %s '%s': it needs %s on every node, and node %s runs %s"
+                                        .formatted(
+                                                resource.type().word(),
+                                                resource.name(),
+                                                needed.get(),
+                                                node,
+                                                runs.get()),
+                                "Finish the upgrade first: holdfast upgrade --check");
+                    }
+                });
+    }
+
+    /** The first release that knows all of a resource; empty when {@link Release#OLDEST_PEER} does. */
+    private static Optional<Release> since(Resource resource) {
+        // A leader of 0.2 would not bring the move to the client's agents, and their backups would
+        // fail.
+        return resource.type() == Resource.Type.CLIENT
+                        && resource.optional().containsKey(DomainMoveFields.MOVE)
+                ? Optional.of(new Release(0, 3, 0))
+                : Optional.empty();
+    }
+}

@@ -1,0 +1,258 @@
+package io.holdfast.node.state;
+
+import com.google.common.collect.Maps;
+import io.holdfast.node.api.Dates;
+import io.holdfast.node.api.Moment;
+import io.holdfast.node.api.OwnerApi;
+import io.holdfast.node.api.OwnerApi.Message;
+import io.holdfast.node.api.OwnerApi.Settings;
+import io.holdfast.node.init.UserAccount;
+import io.holdfast.replication.state.ClusterState;
+import io.holdfast.replication.state.VersionedResource;
+import io.holdfast.standard.Json;
+import io.holdfast.standard.JsonView;
+import io.holdfast.standard.OwnerResource;
+import io.holdfast.standard.Resource;
+import java.nio.charset.StandardCharsets;
+import java.util.Comparator;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Locale;
+import java.util.Map;
+import java.util.Optional;
+import java.util.UUID;
+import java.util.stream.Stream;
+
+/**
+ * The portal's data in the cluster state, other than owners and verdicts. Each is a resource of type {@code owner-note}, whose name says
+ * what it is and of which account or client. Pure.
+ *
+ * <table>
+ * <caption>The notes</caption>
+ * <tr><td>{@code settings ACCOUNT}</td><td>what a person has chosen; a URL is sealed for the nodes</td></tr>
+ * <tr><td>{@code told ACCOUNT}</td><td>up to when that person has been told, and why not further</td></tr>
+ * <tr><td>{@code accepted CLIENT}</td><td>the last answer to a hand-over</td></tr>
+ * <tr><td>{@code message CLIENT TIME}</td><td>one of its thread</td></tr>
+ * </table>
+ */
+public final class OwnerPortalData {
+    /** So many messages are kept of one client. The audit log has them all. */
+    public static final int OF_A_CLIENT = 30;
+
+    /** So many are kept in all. */
+    static final int MESSAGES = 10_000;
+
+    private static final String MESSAGE = "message ";
+
+    private OwnerPortalData() {}
+
+    /**
+     * A person's settings.
+     *
+     * @param settings with no more than the beginning of a URL
+     * @param sealed all of that URL; empty without one
+     * @param savedMicros 0 when the person has chosen nothing
+     */
+    public record Preferences(Settings settings, String sealed, long savedMicros) {}
+
+    /** Up to when a person has been told; {@code problem} is empty, or says why the next message has not arrived. */
+    public record NotifiedUpTo(long untilMicros, String problem) {}
+
+    private static Resource note(String name, Map<String, String> info) {
+        return new Resource(
+                UUID.nameUUIDFromBytes(("owner note " + name).getBytes(StandardCharsets.UTF_8)),
+                "",
+                "",
+                name,
+                Resource.Type.OWNER_NOTE,
+                info,
+                Optional.empty(),
+                Map.of());
+    }
+
+    private static Optional<JsonView> read(ClusterState state, String name) {
+        return state.resource(Resource.Type.OWNER_NOTE, name).map(note -> fields(note.resource()));
+    }
+
+    private static JsonView fields(Resource note) {
+        return Json.strings(note.info()).view();
+    }
+
+    /** Those of an account. Who has chosen nothing is written to where the name, or that at the provider, is a mail address. */
+    public static Preferences settings(ClusterState state, Resource account) {
+        return read(state, "settings " + account.id())
+                .map(note ->
+                        new Preferences(
+                                new Settings(
+                                        OwnerApi.Tell.valueOf(note.string("tell")),
+                                        note.string("to"),
+                                        Integer.parseInt(note.string("remindDays")),
+                                        Dates.valueOf(note.string("dates")),
+                                        Integer.parseInt(note.string("keepYears"))),
+                                note.string("sealed"),
+                                Long.parseLong(note.string("saved"))))
+                .orElseGet(() ->
+                        new Preferences(
+                                Settings.DEFAULT.sentTo(
+                                        Stream.of(
+                                                        account.info()
+                                                                .getOrDefault(
+                                                                        UserAccount.DETAIL, ""),
+                                                        account.name())
+                                                .filter(name -> name.contains("@"))
+                                                .findFirst()
+                                                .orElse("")),
+                                "",
+                                0));
+    }
+
+    /** The note of an account's settings. */
+    public static Resource of(UUID account, Preferences kept) {
+        Settings settings = kept.settings();
+        return note(
+                "settings " + account,
+                Map.of(
+                        "tell",
+                        settings.tell().name(),
+                        "to",
+                        settings.to(),
+                        "remindDays",
+                        Integer.toString(settings.remindDays()),
+                        "dates",
+                        settings.dates().name(),
+                        "keepYears",
+                        Integer.toString(settings.keepYears()),
+                        "sealed",
+                        kept.sealed(),
+                        "saved",
+                        Long.toString(kept.savedMicros())));
+    }
+
+    /** Empty until the first message. */
+    public static Optional<NotifiedUpTo> told(ClusterState state, UUID account) {
+        return read(state, "told " + account)
+                .map(note ->
+                        new NotifiedUpTo(
+                                Long.parseLong(note.string("until")), note.string("problem")));
+    }
+
+    /** The note of what an account was told. */
+    public static Resource of(UUID account, NotifiedUpTo told) {
+        return note(
+                "told " + account,
+                Map.of("until", Long.toString(told.untilMicros()), "problem", told.problem()));
+    }
+
+    /** Empty when the client has no owner, or when one of that owner's present people has accepted it. */
+    public static Optional<OwnerApi.Handover> handover(ClusterState state, Resource client) {
+        Optional<OwnerResource> owner = ClientOwnership.of(state, client);
+        Optional<JsonView> last = read(state, "accepted " + client.id());
+        if (owner.isEmpty() || last.isEmpty()) {
+            return owner.map(_ -> new OwnerApi.Handover(null, null));
+        }
+        JsonView note = last.get();
+        boolean same = note.string("owner").equals(owner.get().name());
+        boolean counts = same && owner.get().people().contains(note.string("by"));
+        boolean declined = Boolean.parseBoolean(note.string("declined"));
+        if (counts && !declined) {
+            return Optional.empty();
+        }
+        String from = declined ? note.string("from") : note.string(same ? "by" : "owner");
+        return Optional.of(
+                new OwnerApi.Handover(
+                        from.isEmpty() || from.equals(owner.get().name()) ? null : from,
+                        counts ? note.string("by") : null));
+    }
+
+    /** The note of a person's answer to the hand-over of a client. */
+    public static Resource answer(
+            ClusterState state, Resource client, String person, boolean declined) {
+        return note(
+                "accepted " + client.id(),
+                Map.of(
+                        "owner",
+                        client.info().getOrDefault("owner", ""),
+                        "by",
+                        person,
+                        "declined",
+                        Boolean.toString(declined),
+                        "from",
+                        handover(state, client).map(OwnerApi.Handover::from).orElse("")));
+    }
+
+    /** The clients whose last answer was a no; it may be of an owner before. */
+    public static Stream<UUID> declined(ClusterState state) {
+        return state.resources(Resource.Type.OWNER_NOTE, "accepted ").stream()
+                .map(VersionedResource::resource)
+                .filter(note -> Boolean.parseBoolean(note.info().get("declined")))
+                .map(OwnerPortalData::subject);
+    }
+
+    /** The thread of a client, oldest first. */
+    public static List<Message> messages(ClusterState state, UUID client) {
+        return state.resources(Resource.Type.OWNER_NOTE, MESSAGE + client).stream()
+                .map(note -> message(note.resource()))
+                .toList();
+    }
+
+    /** The newest message of each client that has one. */
+    public static Map<UUID, Message> newestMessages(ClusterState state) {
+        Map<UUID, Resource> newest = new HashMap<>();
+        state.resources(Resource.Type.OWNER_NOTE, MESSAGE)
+                .forEach(note -> newest.put(subject(note.resource()), note.resource()));
+        return Map.copyOf(Maps.transformValues(newest, OwnerPortalData::message));
+    }
+
+    private static Message message(Resource resource) {
+        JsonView note = fields(resource);
+        return new Message(
+                note.string("by"),
+                Boolean.parseBoolean(note.string("ofOwner")),
+                Moment.of(micros(resource)),
+                note.string("text"));
+    }
+
+    private static long micros(Resource message) {
+        return Long.parseLong(message.name().split(" ", 3)[2]);
+    }
+
+    /** The note of a message about a client. */
+    public static Resource of(UUID client, Message message) {
+        return note(
+                String.format(Locale.ROOT, "%s%s %018d", MESSAGE, client, message.at().micros()),
+                Map.of(
+                        "by",
+                        message.by(),
+                        "ofOwner",
+                        Boolean.toString(message.ofOwner()),
+                        "text",
+                        message.text()));
+    }
+
+    private static UUID subject(Resource note) {
+        return UUID.fromString(note.name().split(" ", 3)[1]);
+    }
+
+    /** The ids of the messages that are too many, after one about this client. */
+    public static List<UUID> surplus(ClusterState state, UUID client) {
+        List<VersionedResource> own = state.resources(Resource.Type.OWNER_NOTE, MESSAGE + client);
+        boolean tooMany = own.size() > OF_A_CLIENT;
+        List<VersionedResource> among =
+                tooMany ? own : state.resources(Resource.Type.OWNER_NOTE, MESSAGE);
+        return among.stream()
+                .map(VersionedResource::resource)
+                .sorted(Comparator.comparingLong(OwnerPortalData::micros))
+                .limit(Math.max(0, among.size() - (tooMany ? OF_A_CLIENT : MESSAGES)))
+                .map(Resource::id)
+                .toList();
+    }
+
+    /** The ids of the notes whose account or client is gone. */
+    public static List<UUID> stale(ClusterState state) {
+        return state.resources(Resource.Type.OWNER_NOTE).stream()
+                .map(VersionedResource::resource)
+                .filter(note -> state.resource(subject(note)).isEmpty())
+                .map(Resource::id)
+                .toList();
+    }
+}

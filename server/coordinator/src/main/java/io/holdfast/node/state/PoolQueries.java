@@ -1,0 +1,182 @@
+package io.holdfast.node.state;
+
+import io.holdfast.node.api.ApiException;
+import io.holdfast.node.config.NodeConfig;
+import io.holdfast.replication.state.ClusterState;
+import io.holdfast.replication.state.DerivedValues;
+import io.holdfast.standard.DeviceResource;
+import io.holdfast.standard.Endpoint;
+import io.holdfast.standard.NodeAddress;
+import io.holdfast.standard.PoolMap;
+import io.holdfast.standard.PoolResource;
+import io.holdfast.standard.Resource;
+import io.holdfast.standard.Site;
+import java.util.ArrayList;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+
+/** Queries on the cluster state about storage pools. Pure. */
+public final class PoolQueries {
+    /** Each list of them is read once, for as long as a record has it. */
+    private static final DerivedValues.Key<List<PoolResource>> READ = new DerivedValues.Key<>();
+
+    private PoolQueries() {}
+
+    /** Those of both sites. */
+    public static List<PoolResource> of(ClusterState state) {
+        var all = state.resources(Resource.Type.POOL);
+        return all.derived()
+                .get(READ, () -> all.stream().map(one -> PoolResource.of(one.resource())).toList());
+    }
+
+    /** The pool that serves in the name of an address at its site. */
+    public static Optional<PoolResource> at(ClusterState state, Endpoint storage) {
+        return of(state).stream().filter(pool -> pool.storage().equals(storage)).findFirst();
+    }
+
+    /** The map by which that address is sent to; empty while the storage there is all there is. */
+    public static Optional<PoolMap> map(ClusterState state, Endpoint storage) {
+        return at(state, storage)
+                .map(PoolResource::map)
+                .filter(map ->
+                        map.members().size() > 1
+                                || !map.members().getFirst().endpoint().equals(storage));
+    }
+
+    /** Every store that may have something of that address. */
+    public static List<Endpoint> stores(ClusterState state, Endpoint storage) {
+        return at(state, storage)
+                .map(pool -> pool.members().stream().map(PoolMap.Member::endpoint).toList())
+                .orElse(List.of(storage));
+    }
+
+    /** The pool that a store is a member of; else the one that has its address as a name. */
+    public static Optional<PoolResource> ofStore(ClusterState state, Endpoint own) {
+        for (PoolResource pool : of(state)) {
+            if (pool.members().stream().anyMatch(member -> member.endpoint().equals(own))) {
+                return Optional.of(pool);
+            }
+        }
+        return at(state, own);
+    }
+
+    /** Whether a store is on its way out of its pool, and so gets no new piece. */
+    public static boolean isLeaving(ClusterState state, Endpoint own) {
+        return ofStore(state, own).stream()
+                .flatMap(pool -> pool.leaving().stream())
+                .anyMatch(member -> member.endpoint().equals(own));
+    }
+
+    /** The address that identifiers have for a store at its site; empty for one that has left the pool of its name. */
+    public static Optional<Endpoint> nameOf(ClusterState state, Endpoint own) {
+        Endpoint name = ofStore(state, own).map(PoolResource::storage).orElse(own);
+        return Optional.of(name).filter(_ -> stores(state, name).contains(own));
+    }
+
+    /**
+     * The pools as a device wishes them, one for each site of which it names a node. Nothing is placed yet.
+     *
+     * @return the members by the pool's address
+     * @throws ApiException REFUSED for what cannot be
+     */
+    public static Map<Endpoint, List<PoolMap.Member>> wished(
+            StateQueries lookup, DeviceResource device) {
+        Map<Endpoint, List<PoolMap.Member>> wished = new LinkedHashMap<>();
+        for (String id : device.storages()) {
+            NodeAddress node =
+                    lookup.mbr()
+                            .node(id)
+                            .filter(found -> found.roles().contains(NodeConfig.STORAGE))
+                            .orElseThrow(() ->
+                                    refused(
+                                            device,
+                                            "there is no node " + id + " with a storage",
+                                            "Add one: holdfast node add --help"));
+            Site site = lookup.mbr().siteOf(id).orElseThrow();
+            Endpoint name =
+                    lookup.at(device.storage(), site)
+                            .filter(at ->
+                                    lookup.mbr()
+                                                    .nodeAt(at.host())
+                                                    .flatMap(there ->
+                                                            lookup.mbr().siteOf(there.id()))
+                                                    .equals(Optional.of(site))
+                                            || at(lookup.state(), at).isPresent())
+                            .orElseThrow(() ->
+                                    refused(
+                                            device,
+                                            "no node of site "
+                                                    + site.word()
+                                                    + " serves "
+                                                    + device.storage(),
+                                            "See: holdfast replication list"));
+            Endpoint own = Endpoint.of(node.host(), name.requirePort());
+            boolean ofAnotherPool =
+                    of(lookup.state()).stream()
+                            .anyMatch(pool ->
+                                    !pool.storage().equals(name) && pool.member(id).isPresent());
+            boolean ofAnotherDevice =
+                    !own.equals(name)
+                            && lookup.devices().stream()
+                                    .filter(other -> !other.name().equals(device.name()))
+                                    .anyMatch(other ->
+                                            lookup.at(other.storage(), site)
+                                                    .equals(Optional.of(own)));
+            if (ofAnotherPool || ofAnotherDevice) {
+                throw refused(
+                        device,
+                        "the storage of node " + id + " serves another device",
+                        "A store belongs to one pool; see: holdfast storage pool");
+            }
+            List<PoolMap.Member> members = wished.computeIfAbsent(name, _ -> new ArrayList<>());
+            members.add(new PoolMap.Member(id, own));
+            if (members.size() > PoolMap.MAX_MEMBERS) {
+                throw refused(
+                        device,
+                        "a pool has at most " + PoolMap.MAX_MEMBERS + " storages",
+                        "Name fewer, or make another device");
+            }
+        }
+        return wished;
+    }
+
+    /** Refuses a device whose wish cannot be, or contradicts another one's. */
+    public static void requirePossible(StateQueries lookup, DeviceResource device) {
+        Map<Endpoint, List<PoolMap.Member>> wished = wished(lookup, device);
+        for (DeviceResource other : lookup.devices()) {
+            for (Site site : List.of(Site.LOCAL, Site.DR)) {
+                Optional<Endpoint> name =
+                        lookup.at(other.storage(), site).filter(wished::containsKey);
+                if (other.name().equals(device.name()) || name.isEmpty()) {
+                    continue;
+                }
+                if (other.bucket().isPresent()) {
+                    throw refused(
+                            device,
+                            "device " + other.name() + " keeps the same storage in a bucket",
+                            "A pool keeps nothing in a bucket");
+                }
+                if (other.storages().stream()
+                        .anyMatch(id -> lookup.mbr().siteOf(id).equals(Optional.of(site)))) {
+                    throw refused(
+                            device,
+                            "device "
+                                    + other.name()
+                                    + " has the same storage, and names its members",
+                            "Change that one: holdfast device set "
+                                    + other.name()
+                                    + " --storages NODES");
+                }
+            }
+        }
+    }
+
+    private static ApiException refused(DeviceResource device, String why, String next) {
+        return new ApiException(
+                ApiException.Kind.REFUSED,
+                "Refused the storages of device '" + device.name() + "': " + why,
+                next);
+    }
+}

@@ -1,0 +1,427 @@
+package io.holdfast.node.state;
+
+import io.holdfast.modeswitch.AddressResolution;
+import io.holdfast.modeswitch.AddressResolver;
+import io.holdfast.modeswitch.EndpointPlacement;
+import io.holdfast.node.api.ApiException;
+import io.holdfast.node.api.IdentifierView;
+import io.holdfast.replication.state.ClusterState;
+import io.holdfast.replication.state.DerivedValues;
+import io.holdfast.replication.state.FailedOverStorage;
+import io.holdfast.replication.state.VersionedResource;
+import io.holdfast.standard.CatalogResource;
+import io.holdfast.standard.ClientResource;
+import io.holdfast.standard.DeviceResource;
+import io.holdfast.standard.DomainKeyResource;
+import io.holdfast.standard.Endpoint;
+import io.holdfast.standard.FormatException;
+import io.holdfast.standard.GroupResource;
+import io.holdfast.standard.Identifier;
+import io.holdfast.standard.Mbr;
+import io.holdfast.standard.PolicyResource;
+import io.holdfast.standard.Resource;
+import io.holdfast.standard.Retention;
+import io.holdfast.standard.ScheduleResource;
+import io.holdfast.standard.Site;
+import io.holdfast.transport.tls.PeerIdentity;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.UUID;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Queries on the cluster state: typed resources by name, addresses by site. Pure. What is not
+ * there is an {@link ApiException} of kind NOT_FOUND or REFUSED that names it.
+ */
+public final class StateQueries {
+    private static final Logger LOG = LoggerFactory.getLogger(StateQueries.class);
+    private static final Pattern SUBJECT =
+            Pattern.compile("holdfast://[0-9a-f-]{36}/[a-z]+/[^\\s:,]+|agent ([0-9a-f-]{36})");
+
+    /** For as long as a record has this very list of them. */
+    private static final DerivedValues.Key<List<Client>> LISTED = new DerivedValues.Key<>();
+
+    private final ClusterState state;
+    private final EndpointPlacement placement;
+
+    private final Map<String, GroupResource> groups = new ConcurrentHashMap<>();
+
+    private final Map<String, Optional<ScheduleResource>> schedules = new ConcurrentHashMap<>();
+
+    /** By the name of the group. */
+    private final Map<String, PolicyResource> policies = new ConcurrentHashMap<>();
+
+    /** The only clients that {@link #clients} lists; null for all. */
+    private final @Nullable List<UUID> only;
+
+    private StateQueries(ClusterState state, @Nullable List<UUID> only) {
+        this.state = state;
+        this.only = only;
+        this.placement = new EndpointPlacement(state.epoch().site(), overrides());
+    }
+
+    /** Where storages that were lost are served: their addresses, and those of their devices. */
+    private Map<Endpoint, Site> overrides() {
+        Map<Endpoint, Site> overrides = new HashMap<>();
+        for (FailedOverStorage move : state.storageMoves()) {
+            if (move.isActive()) {
+                overrides.put(move.storage(), move.servedAt());
+                devices().stream()
+                        .filter(d -> d.storage().equals(move.storage()))
+                        .map(d -> Endpoint.ofHost(d.ip()))
+                        .forEach(ip -> overrides.put(ip, move.servedAt()));
+            }
+        }
+        return overrides;
+    }
+
+    public static StateQueries in(ClusterState state) {
+        return new StateQueries(state, null);
+    }
+
+    /** The same record, in which {@link #clients} lists these alone: what is worked out for each client costs no more than they do. */
+    public StateQueries only(List<UUID> clients) {
+        return new StateQueries(state, clients);
+    }
+
+    /** Whether {@link #clients} lists some alone. */
+    public boolean isNarrowed() {
+        return only != null;
+    }
+
+    /** A client resource with its id. */
+    public record Client(UUID id, ClientResource view) {}
+
+    /** How long each site keeps what a client backs up. */
+    public record SiteRetention(Retention local, Retention dr, boolean drMayGoFirst) {
+        private static final SiteRetention FOREVER =
+                new SiteRetention(Retention.FOREVER, Retention.FOREVER, false);
+
+        private static SiteRetention of(PolicyResource policy) {
+            return new SiteRetention(
+                    policy.retentionAt(Site.LOCAL),
+                    policy.retentionAt(Site.DR),
+                    policy.drMayExpireFirst());
+        }
+
+        /** Whether each site surely keeps every piece that it would by {@code other}. */
+        public boolean keepsAllOf(SiteRetention other) {
+            return local.keepsAllOf(other.local)
+                    && dr.keepsAllOf(other.dr)
+                    && (other.drMayGoFirst || !drMayGoFirst);
+        }
+
+        /** Whether one site at least never lets a piece go. */
+        public boolean somewhereForever() {
+            return local.forever() || dr.forever();
+        }
+    }
+
+    public ClusterState state() {
+        return state;
+    }
+
+    public Mbr mbr() {
+        return state.mbr()
+                .orElseThrow(() ->
+                        new ApiException(
+                                ApiException.Kind.UNAVAILABLE,
+                                "This node has no MBR yet: its lineage is not seeded",
+                                "Wait until the active site has adopted it"));
+    }
+
+    /** The client of a name or an id. */
+    public Client client(String nameOrId) {
+        return state.resource(Resource.Type.CLIENT, nameOrId)
+                .or(() -> uuid(nameOrId).flatMap(state::resource))
+                .filter(r -> r.resource().type() == Resource.Type.CLIENT)
+                .map(StateQueries::read)
+                .orElseThrow(() ->
+                        new ApiException(
+                                ApiException.Kind.NOT_FOUND,
+                                "There is no client '" + nameOrId + "'",
+                                "See the clients with: holdfast client list"));
+    }
+
+    public Optional<Client> client(UUID id) {
+        return state.resource(id)
+                .filter(r -> r.resource().type() == Resource.Type.CLIENT)
+                .map(StateQueries::read);
+    }
+
+    /** What people call the holder of a certificate: {@code client NAME}, {@code node d1}; other texts stay. */
+    public String subject(String uri) {
+        PeerIdentity peer;
+        try {
+            peer = PeerIdentity.parse(uri);
+        } catch (FormatException e) {
+            return uri;
+        }
+        return peer.role().equals(PeerIdentity.AGENT)
+                ? "client "
+                        + uuid(peer.id())
+                                .flatMap(this::client)
+                                .map(c -> c.view().name())
+                                .orElse(peer.id())
+                : peer.role() + " " + peer.id();
+    }
+
+    /** A message with the names of its subjects in the place of their certificates' ids. */
+    public String readable(String message) {
+        return SUBJECT.matcher(message)
+                .replaceAll(found ->
+                        Matcher.quoteReplacement(
+                                found.group(1) == null
+                                        ? subject(found.group())
+                                        : uuid(found.group(1))
+                                                .flatMap(this::client)
+                                                .map(c -> "client " + c.view().name())
+                                                .orElse(found.group())));
+    }
+
+    public List<Client> clients() {
+        if (only != null) {
+            return only.stream().flatMap(id -> client(id).stream()).toList();
+        }
+        var all = state.resources(Resource.Type.CLIENT);
+        return all.derived().get(LISTED, () -> all.stream().map(StateQueries::read).toList());
+    }
+
+    private static Client read(VersionedResource client) {
+        return new Client(client.resource().id(), client.asClient());
+    }
+
+    public GroupResource group(Client client) {
+        return groups.computeIfAbsent(
+                client.view().group(),
+                name -> GroupResource.of(named(Resource.Type.GROUP, name, client)));
+    }
+
+    /** The schedule that a client's group names; empty when there is no such one. */
+    public Optional<ScheduleResource> schedule(Client client) {
+        return schedules.computeIfAbsent(
+                group(client).schedule(),
+                name ->
+                        state.resource(Resource.Type.SCHEDULE, name)
+                                .map(found -> ScheduleResource.of(found.resource())));
+    }
+
+    public PolicyResource policy(Client client) {
+        return policies.computeIfAbsent(
+                client.view().group(),
+                _ ->
+                        PolicyResource.of(
+                                named(Resource.Type.POLICY, group(client).policy(), client)));
+    }
+
+    /**
+     * How long each site keeps what a client has backed up. One that is gone, or whose group or policy is, keeps it for
+     * ever.
+     */
+    public SiteRetention keeping(UUID client) {
+        try {
+            return client(client)
+                    .map(c -> SiteRetention.of(policy(c)))
+                    .orElse(SiteRetention.FOREVER);
+        } catch (ApiException e) {
+            LOG.warn("Data of client {} does not expire: {}", client, e.getMessage());
+            return SiteRetention.FOREVER;
+        }
+    }
+
+    /** When it was last changed how long a client's pieces are kept, in epoch microseconds; 0 for never. */
+    public long ruledMicros(UUID client) {
+        Optional<VersionedResource> group =
+                client(client).flatMap(c -> state.resource(Resource.Type.GROUP, c.view().group()));
+        Optional<VersionedResource> policy =
+                group.map(g -> GroupResource.of(g.resource()).policy())
+                        .flatMap(name -> state.resource(Resource.Type.POLICY, name));
+        return Stream.of(state.resource(client), group, policy)
+                .flatMap(Optional::stream)
+                .mapToLong(VersionedResource::ruledMicros)
+                .max()
+                .orElse(0);
+    }
+
+    public DeviceResource device(Client client) {
+        return DeviceResource.of(named(Resource.Type.DEVICE, group(client).device(), client));
+    }
+
+    public List<DeviceResource> devices() {
+        return state.resources(Resource.Type.DEVICE).stream()
+                .map(VersionedResource::resource)
+                .map(DeviceResource::of)
+                .toList();
+    }
+
+    public CatalogResource catalog(Client client) {
+        String name = client.view().catalog().orElseGet(() -> mbr().defaultCatalog());
+        return CatalogResource.of(named(Resource.Type.CATALOG, name, client));
+    }
+
+    /** Every catalog that has an address at the local site. */
+    public List<CatalogResource> catalogs() {
+        return state.resources(Resource.Type.CATALOG).stream()
+                .map(VersionedResource::resource)
+                .map(CatalogResource::of)
+                .filter(c -> !c.combined())
+                .toList();
+    }
+
+    /** Where the catalogs are served at the local site: see {@link PeerClients#at}. */
+    public List<Endpoint> catalogAddresses() {
+        return catalogs().stream().map(CatalogResource::address).toList();
+    }
+
+    public DomainKeyResource key(Client client) {
+        return DomainKeyResource.of(
+                named(Resource.Type.DOMAIN_KEY, client.view().domainKey(), client));
+    }
+
+    private Resource named(Resource.Type type, String name, Client client) {
+        return state.resource(type, name)
+                .map(VersionedResource::resource)
+                .orElseThrow(() ->
+                        new ApiException(
+                                ApiException.Kind.REFUSED,
+                                "Client "
+                                        + client.view().name()
+                                        + " names the "
+                                        + type.word()
+                                        + " '"
+                                        + name
+                                        + "', which does not exist",
+                                "Create it, or change the client"));
+    }
+
+    // ---------------------------------------------------------------- addresses
+
+    /** Where an identifier is dialled now: at the active site, but for storages that were lost. */
+    AddressResolution resolve(Identifier logical) {
+        return AddressResolver.resolve(logical, placement, state.addresses());
+    }
+
+    /** Where an identifier would be dialled with everything at one site. */
+    AddressResolution resolve(Identifier logical, Site site) {
+        return AddressResolver.resolve(logical, EndpointPlacement.at(site), state.addresses());
+    }
+
+    /** The physical identifier. @throws ApiException REFUSED naming the address without a mapping */
+    public Identifier physical(Identifier logical) {
+        return required(resolve(logical));
+    }
+
+    private static Identifier required(AddressResolution resolution) {
+        return switch (resolution) {
+            case AddressResolution.Resolved resolved -> resolved.identifier();
+            case AddressResolution.Refused refused ->
+                    throw new ApiException(
+                            ApiException.Kind.REFUSED,
+                            refused.message(),
+                            "Add the mapping with: holdfast replication add --help");
+        };
+    }
+
+    /**
+     * The site that keeps a piece alone: its store is the one to read from. Empty when both keep it, or none,
+     * or when that site was declared lost.
+     */
+    public Optional<Site> keeper(UUID piece) {
+        return state.keeper(piece).filter(site -> !state.isAbandoned(site) && !state.hasOneSite());
+    }
+
+    /** How an identifier that reads a piece is dialled: where its storage is served, or where it is kept. */
+    private AddressResolution resolveToRead(Identifier logical, UUID piece) {
+        return keeper(piece).map(site -> resolve(logical, site)).orElseGet(() -> resolve(logical));
+    }
+
+    /** The physical identifier that reads a piece. @throws ApiException as {@link #physical} */
+    public Identifier physicalToRead(Identifier logical, UUID piece) {
+        return required(resolveToRead(logical, piece));
+    }
+
+    /** An identifier that reads a piece, as it is dialled now. */
+    public IdentifierView viewToRead(Identifier logical, UUID piece) {
+        return view(logical, resolveToRead(logical, piece));
+    }
+
+    /** Where a local endpoint is served at a site; empty when nothing maps it. */
+    public Optional<Endpoint> at(Endpoint local, Site site) {
+        return AddressResolver.endpoint(local, EndpointPlacement.at(site), state.addresses());
+    }
+
+    /** Where a local endpoint is served now; empty when nothing maps it. */
+    public Optional<Endpoint> now(Endpoint local) {
+        return AddressResolver.endpoint(local, placement, state.addresses());
+    }
+
+    public IdentifierView view(String logical) {
+        return view(Identifier.parse(logical));
+    }
+
+    public IdentifierView view(Identifier logical) {
+        return view(logical, resolve(logical));
+    }
+
+    /** An identifier as it would be dialled while a site is active. */
+    public IdentifierView view(Identifier logical, Site site) {
+        return view(logical, resolve(logical, site));
+    }
+
+    private static IdentifierView view(Identifier logical, AddressResolution resolution) {
+        return switch (resolution) {
+            case AddressResolution.Resolved resolved ->
+                    new IdentifierView(
+                            logical.toString(),
+                            resolved.identifier().toString(),
+                            null,
+                            resolved.rewrites().stream()
+                                    .map(r ->
+                                            new IdentifierView.Rewrite(
+                                                    r.place(), r.from(), r.to(), r.rule()))
+                                    .toList());
+            case AddressResolution.Refused refused ->
+                    new IdentifierView(logical.toString(), null, refused.message(), List.of());
+        };
+    }
+
+    /** Why a client is not backed up while {@code site} is active; empty when it is. */
+    public static Optional<String> unbacked(ClientResource client, Site site) {
+        return client.retired()
+                ? Optional.of(
+                        "RETIRED: client "
+                                + client.name()
+                                + " is backed up no more; its pieces can be restored until they"
+                                + " expire")
+                : suspension(client, site);
+    }
+
+    /** Why a client cannot be reached while {@code site} is active; empty when it can. */
+    public static Optional<String> suspension(ClientResource client, Site site) {
+        return site == Site.DR && client.drAddress().isEmpty() && !client.isAtNeitherSite()
+                ? Optional.of(
+                        "SUSPENDED_IN_DR: client "
+                                + client.name()
+                                + " has no DR address, and "
+                                + client.address()
+                                + " is at the local site; restores of its data go to other"
+                                + " clients")
+                : Optional.empty();
+    }
+
+    public static Optional<UUID> uuid(String text) {
+        try {
+            return text.length() == 36 ? Optional.of(UUID.fromString(text)) : Optional.empty();
+        } catch (IllegalArgumentException e) {
+            return Optional.empty();
+        }
+    }
+}

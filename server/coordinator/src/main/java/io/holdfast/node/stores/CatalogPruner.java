@@ -1,0 +1,97 @@
+package io.holdfast.node.stores;
+
+import io.holdfast.catalog.CatalogClient;
+import io.holdfast.catalog.CatalogStatus;
+import io.holdfast.node.state.PeerClients;
+import io.holdfast.node.state.StateQueries;
+import io.holdfast.replication.state.ClusterState;
+import io.holdfast.standard.Endpoint;
+import io.holdfast.standard.Site;
+import io.holdfast.transport.wire.RemoteException;
+import java.util.ArrayList;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Optional;
+import java.util.Set;
+import java.util.UUID;
+import java.util.function.Supplier;
+
+/**
+ * Deletes from the catalogs what nobody needs any more: pieces whose end is over, and outbox entries that the other
+ * site's databases have applied. Of one thread.
+ */
+final class CatalogPruner {
+    private final Supplier<ClusterState> record;
+    private final PeerClients peers;
+
+    /** Forgotten pieces that had no expiry in the record any more when they were looked at last. */
+    private Set<UUID> over = Set.of();
+
+    CatalogPruner(Supplier<ClusterState> record, PeerClients peers) {
+        this.record = record;
+        this.peers = peers;
+    }
+
+    /** A database, and how far it was just now. */
+    private record Seen(CatalogClient client, CatalogStatus status) {}
+
+    /**
+     * One sweep of all databases of both sites. Each is asked first what is forgotten, and the record after, so that an
+     * expiry which is under way is seen; and a piece goes only when the sweep before had found the same, because a leader
+     * that was replaced just now does not know the newest expiries.
+     */
+    void run(StateQueries lookup) throws RemoteException {
+        List<Seen> local = seen(lookup, Site.LOCAL);
+        List<Seen> dr = seen(lookup, Site.DR);
+        Set<UUID> found = new HashSet<>();
+        sweep(local, dr, found);
+        sweep(dr, local, found);
+        over = found;
+    }
+
+    private List<Seen> seen(StateQueries lookup, Site site) throws RemoteException {
+        List<Seen> all = new ArrayList<>();
+        for (Endpoint endpoint : PeerClients.at(lookup, lookup.catalogAddresses(), site)) {
+            CatalogClient client = peers.catalog(endpoint);
+            all.add(new Seen(client, client.status()));
+        }
+        return all;
+    }
+
+    private void sweep(List<Seen> databases, List<Seen> others, Set<UUID> found)
+            throws RemoteException {
+        for (Seen one : databases) {
+            UUID origin = one.status().database();
+            // With one site nobody reads the outbox: a database that comes later gets a copy.
+            long applied =
+                    others.stream()
+                            .mapToLong(o -> appliedBy(o.status(), origin))
+                            .min()
+                            .orElse(one.status().lastSeq());
+            sweep(one.client(), applied, found);
+        }
+    }
+
+    /** How much of an outbox a database needs no more: what it has set aside is offered again. */
+    private static long appliedBy(CatalogStatus status, UUID origin) {
+        return status.aside().stream()
+                .filter(a -> a.origin().equals(origin) && a.seq() > 0)
+                .mapToLong(a -> a.seq() - 1)
+                .reduce(status.appliedSeq(origin), Math::min);
+    }
+
+    private void sweep(CatalogClient catalog, long outboxUpTo, Set<UUID> found)
+            throws RemoteException {
+        List<UUID> swept = List.of();
+        Optional<UUID> after = Optional.empty();
+        List<UUID> forgotten;
+        do {
+            forgotten = catalog.sweep(swept, outboxUpTo, after);
+            ClusterState state = record.get();
+            List<UUID> ended = forgotten.stream().filter(p -> state.expiry(p).isEmpty()).toList();
+            found.addAll(ended);
+            swept = ended.stream().filter(over::contains).toList();
+            after = forgotten.isEmpty() ? after : Optional.of(forgotten.getLast());
+        } while (!forgotten.isEmpty());
+    }
+}

@@ -1,0 +1,198 @@
+package io.holdfast.node.stores;
+
+import io.holdfast.catalog.CatalogRow;
+import io.holdfast.chunk.ChunkId;
+import io.holdfast.chunk.PieceHeader;
+import io.holdfast.node.jobs.AgentReportLimits;
+import io.holdfast.node.jobs.JobPlanner;
+import io.holdfast.node.state.StateQueries;
+import io.holdfast.replication.state.ClusterState;
+import io.holdfast.replication.state.JobRecord;
+import io.holdfast.replication.state.JobState;
+import io.holdfast.replication.state.JobTotals;
+import io.holdfast.standard.CatalogRecord;
+import io.holdfast.standard.Epoch;
+import io.holdfast.standard.FormatException;
+import java.util.HashMap;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+import java.util.TreeMap;
+import java.util.UUID;
+
+/**
+ * Makes catalog rows of the PIECE frames of a store, one after the other. Where the record knows a piece's job, its
+ * word counts; else the frame's. Reads and writes nothing; keeps an id of each piece. For one thread.
+ *
+ * <p>A frame does not say whether its backup lacked a source, and one that did must not displace the last good one.
+ * So it counts as lacking when it is newer than its client's newest good backup and the record has let its job go;
+ * and, when the record never heard of its job, when it has less than half the files or bytes of the good one before.
+ */
+public final class CatalogRowBuilder {
+    private static final String FILES = "files";
+
+    private final ClusterState state;
+    private final Set<UUID> seen = new HashSet<>();
+    private final Map<UUID, CatalogRecord> newestGood = new HashMap<>();
+    private String firstTwin = "";
+    private long twins;
+
+    /** What a PIECE frame is. */
+    public enum Kind {
+        /** A backup that the record knows, or knew. */
+        RECORDED,
+        /** A backup whose job the record has as running. */
+        RUNNING,
+        /** A backup of whose job the record never heard: it is newer. */
+        UNKNOWN,
+        /** A further whole piece of a job, of which the record does not say which one it has reported. The first has the row. */
+        TWIN,
+        /** No backup: a part, or what a job left and did not report. */
+        LEFT_BEHIND
+    }
+
+    /** A frame, what it is, and its row. */
+    public record Found(PieceHeader header, Kind kind, CatalogRow row) {}
+
+    /** By this record. */
+    public CatalogRowBuilder(ClusterState state) {
+        this.state = state;
+    }
+
+    /** The next frame, in the order of the store. */
+    public Found next(PieceHeader header) {
+        ChunkId id = header.id();
+        Optional<JobRecord> job = state.job(header.job());
+        Kind kind =
+                job.isEmpty()
+                        ? state.isForgotten(header.job()) ? Kind.RECORDED : Kind.UNKNOWN
+                        : kind(job.get(), id);
+        if (header.part() || kind == Kind.LEFT_BEHIND) {
+            return new Found(header, Kind.LEFT_BEHIND, new CatalogRow(header.record(), id));
+        }
+        if (!seen.add(header.record().piece())) {
+            if (twins++ == 0) {
+                firstTwin =
+                        "piece "
+                                + header.record().piece()
+                                + " of client "
+                                + header.record().clientName();
+            }
+            return new Found(header, Kind.TWIN, new CatalogRow(header.record(), id));
+        }
+        CatalogRecord row = job.flatMap(JobRecord::row).orElseGet(() -> judged(header, kind));
+        if (JobRecord.isWhole(row) && !row.optional().containsKey(JobRecord.PARTIAL)) {
+            newestGood.put(row.client(), row);
+        }
+        return new Found(header, kind, new CatalogRow(row, id));
+    }
+
+    /** A sentence about the {@linkplain Kind#TWIN twins} so far; empty when there was none. */
+    public Optional<String> twins() {
+        return twins == 0
+                ? Optional.empty()
+                : Optional.of(
+                        "Some jobs have left more than one whole piece (%d more), first %s. A catalog that is made of this store lists the earliest, which its job may not have reported."
+                                .formatted(twins, firstTwin));
+    }
+
+    private static Kind kind(JobRecord job, ChunkId id) {
+        if (job.state() == JobState.OPEN) {
+            return Kind.RUNNING;
+        }
+        return job.row().isPresent() && job.pieceHeader().equals(Optional.of(id))
+                ? Kind.RECORDED
+                : Kind.LEFT_BEHIND;
+    }
+
+    /** The rows that the record has of pieces whose frames did not come. */
+    public List<CatalogRow> absent() {
+        Set<UUID> lost = state.lostPieces();
+        return state.jobs().stream()
+                .filter(job ->
+                        job.row().isPresent()
+                                && job.pieceHeader().isPresent()
+                                && !lost.contains(job.id()))
+                .filter(job ->
+                        !job.isExpired()
+                                || state.expiry(job.row().orElseThrow().piece()).isPresent())
+                .map(job ->
+                        new CatalogRow(job.row().orElseThrow(), job.pieceHeader().orElseThrow()))
+                .filter(row -> !seen.contains(row.piece()))
+                .toList();
+    }
+
+    /** The job of a listed piece, as the record should have it: complete, and not protected. Empty without its id or its client. */
+    public static Optional<JobRecord> jobOf(ClusterState state, CatalogRow listed, String message) {
+        CatalogRecord row = listed.record();
+        Optional<UUID> id = StateQueries.uuid(row.optional().getOrDefault("job", ""));
+        Optional<JobRecord> known = id.flatMap(state::job);
+        return known.map(JobRecord::job)
+                .or(() ->
+                        id.flatMap(job ->
+                                StateQueries.in(state)
+                                        .client(row.client())
+                                        .map(client ->
+                                                JobPlanner.backupOf(row, client.view(), job))))
+                .map(job ->
+                        new JobRecord(
+                                job,
+                                "backup",
+                                row.client(),
+                                known.map(JobRecord::level)
+                                        .orElseGet(() ->
+                                                row.type().substring(row.type().indexOf('/') + 1)),
+                                known.map(JobRecord::epoch).orElseGet(() -> epochOf(state, row)),
+                                known.map(JobRecord::openedMicros).orElse(row.backupTimeMicros()),
+                                JobState.COMPLETE_WITH_WARNINGS,
+                                known.map(JobRecord::endedMicros).orElse(row.backupTimeMicros()),
+                                Optional.of(row),
+                                Optional.of(listed.header()),
+                                new JobTotals(files(row), 0, row.sizeBytes(), 0, 0, 0, 1),
+                                message,
+                                Optional.empty(),
+                                0,
+                                true,
+                                0,
+                                known.flatMap(JobRecord::continues),
+                                known.flatMap(JobRecord::continuedBy)));
+    }
+
+    private static Epoch epochOf(ClusterState state, CatalogRecord row) {
+        try {
+            return Epoch.parse(row.optional().getOrDefault("epoch", ""));
+        } catch (FormatException e) {
+            return state.epoch();
+        }
+    }
+
+    /** How many files a row tells of; 0 where that is no number: an agent may have written anything. */
+    public static long files(CatalogRecord row) {
+        String said = row.optional().getOrDefault(FILES, "");
+        return said.matches("[0-9]{1,18}") ? AgentReportLimits.count(Long.parseLong(said)) : 0;
+    }
+
+    private CatalogRecord judged(PieceHeader header, Kind kind) {
+        CatalogRecord said = header.record();
+        Map<String, String> fields = new TreeMap<>(said.optional());
+        fields.put("job", header.job().toString());
+        fields.put("root", header.root().toString());
+        fields.put(FILES, Long.toString(files(said)));
+        CatalogRecord before = newestGood.get(said.client());
+        boolean lacks =
+                kind == Kind.RECORDED
+                        ? state.backedMicros(said.client())
+                                .filter(good -> good < said.backupTimeMicros())
+                                .isPresent()
+                        : before != null
+                                && (files(said) * 2 < files(before)
+                                        || said.sizeBytes() < before.sizeBytes() / 2);
+        if (lacks && !fields.containsKey(JobRecord.PARTIAL)) {
+            fields.put(
+                    JobRecord.LACKS, fields.getOrDefault(CatalogRecord.SOURCES, said.dataPiece()));
+        }
+        return said.with(AgentReportLimits.count(said.sizeBytes()), fields);
+    }
+}

@@ -1,0 +1,108 @@
+package io.holdfast.node.stores;
+
+import io.holdfast.replication.site.HostHealthReport.Disk;
+import java.io.IOException;
+import java.nio.file.FileStore;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.time.Instant;
+import java.time.InstantSource;
+import java.time.temporal.ChronoUnit;
+import java.util.ArrayDeque;
+import java.util.ArrayList;
+import java.util.Deque;
+import java.util.HashMap;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+
+/**
+ * Monitors how full the disks below a node's folders are, and forecasts when they will be full. It remembers one look of each hour of a
+ * week, until the process ends. Thread-safe.
+ */
+public final class DiskSpaceMonitor {
+    private static final Duration EVERY = Duration.ofHours(1);
+    private static final int LOOKS = 7 * 24;
+
+    /** A night's backups say nothing of the next days; a whole day does. */
+    private static final Duration ENOUGH = Duration.ofDays(1);
+
+    /** Every other node asks again and again. */
+    private static final Duration FRESH = Duration.ofSeconds(2);
+
+    private final Map<Path, Deque<Sample>> folders = new LinkedHashMap<>();
+
+    /** For each folder, the first one that is on the same disk. */
+    private final Map<Path, Path> named = new HashMap<>();
+
+    private final InstantSource clock;
+    private long looked;
+    private List<Disk> newest = List.of();
+
+    record Sample(long micros, long freeBytes) {}
+
+    /**
+     * @param folders of the node; two on one disk are one
+     */
+    public DiskSpaceMonitor(List<Path> folders, InstantSource clock) {
+        this.clock = clock;
+        folders.forEach(folder -> this.folders.put(folder, new ArrayDeque<>()));
+    }
+
+    public synchronized List<Disk> look() {
+        long now = ChronoUnit.MICROS.between(Instant.EPOCH, clock.instant());
+        if (Math.abs(now - looked) < FRESH.toMillis() * 1000) {
+            return newest;
+        }
+        List<Disk> disks = new ArrayList<>();
+        Map<FileStore, Path> seen = new HashMap<>();
+        folders.forEach((folder, looks) -> {
+            try {
+                FileStore store = Files.getFileStore(folder);
+                Path first = seen.computeIfAbsent(store, _ -> folder);
+                named.put(folder, first);
+                if (first.equals(folder)) {
+                    long free = store.getUsableSpace();
+                    Sample look = new Sample(now, free);
+                    Sample last = looks.peekLast();
+                    if (last == null || Math.abs(now - last.micros()) >= EVERY.toMillis() * 1000) {
+                        looks.add(look);
+                        if (looks.size() > LOOKS) {
+                            looks.remove();
+                        }
+                    }
+                    long full = fullMicros(looks.getFirst(), look);
+                    disks.add(new Disk(folder.toString(), free, store.getTotalSpace(), full));
+                }
+            } catch (IOException e) {
+                // A folder that cannot be looked at has taken the node down already.
+            }
+        });
+        looked = now;
+        newest = List.copyOf(disks);
+        return newest;
+    }
+
+    /** That one of a {@link #look} which one of the folders is on. */
+    public synchronized Optional<Disk> diskOf(Path folder) {
+        return look().stream()
+                .filter(disk -> disk.folder().equals(named.getOrDefault(folder, folder).toString()))
+                .findFirst();
+    }
+
+    /** When a disk is full if it goes on like that; 0 when nobody can tell, or never. */
+    static long fullMicros(Sample first, Sample newest) {
+        long elapsed = newest.micros() - first.micros();
+        long used = first.freeBytes() - newest.freeBytes();
+        if (elapsed < ENOUGH.toMillis() * 1000 || used <= 0) {
+            return 0;
+        }
+        double left = (double) newest.freeBytes() / used * elapsed;
+        // Beyond that it is not worth a word.
+        return left > Duration.ofDays(3650).toMillis() * 1000.0
+                ? 0
+                : newest.micros() + Math.round(left);
+    }
+}

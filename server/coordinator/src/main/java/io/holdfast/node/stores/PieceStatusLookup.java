@@ -1,0 +1,101 @@
+package io.holdfast.node.stores;
+
+import com.google.common.cache.Cache;
+import com.google.common.cache.CacheBuilder;
+import io.holdfast.catalog.CatalogPiece;
+import io.holdfast.chunk.ChunkId;
+import io.holdfast.chunk.PieceHeader;
+import io.holdfast.common.WeakMemoizer;
+import io.holdfast.node.state.CatalogResponses;
+import io.holdfast.replication.pool.PoolStateView;
+import io.holdfast.replication.pool.PoolStateView.PieceStatus;
+import io.holdfast.replication.state.ClusterState;
+import java.time.Duration;
+import java.time.Instant;
+import java.util.Map;
+import java.util.Set;
+import java.util.UUID;
+import java.util.function.BiPredicate;
+import java.util.function.Function;
+import java.util.stream.Collectors;
+
+/** Looks up a pool member's piece in the cluster state and the catalogs. Thread-safe. */
+final class PieceStatusLookup {
+    private static final int MOST = 10_000;
+
+    private final Function<UUID, CatalogResponses<CatalogPiece>> rows;
+    private final WeakMemoizer<ClusterState, BiPredicate<UUID, Long>> revoked =
+            new WeakMemoizer<>();
+    private final WeakMemoizer<ClusterState, Map<ChunkId, UUID>> givenUp = new WeakMemoizer<>();
+    private final Cache<ChunkId, PieceStatus> said =
+            CacheBuilder.newBuilder()
+                    .maximumSize(MOST)
+                    .expireAfterWrite(Duration.ofMinutes(1))
+                    .build();
+
+    /** @param rows asks the catalogs for a piece */
+    PieceStatusLookup(Function<UUID, CatalogResponses<CatalogPiece>> rows) {
+        this.rows = rows;
+    }
+
+    /** Of a job that the record knows, only the piece that it has reported stays wanted. */
+    PieceStatus on(ClusterState state, PieceHeader piece) {
+        if (state.job(piece.job()).isPresent()) {
+            return PieceStatus.VOUCHED;
+        }
+        PieceStatus word = said.getIfPresent(piece.id());
+        if (word == null) {
+            word = of(rows.apply(piece.record().piece()), piece.id());
+            said.put(piece.id(), word);
+        }
+        return word;
+    }
+
+    /** A job can commit many PIECE frames of one piece; a row names one. */
+    static PieceStatus of(CatalogResponses<CatalogPiece> asked, ChunkId header) {
+        if (asked.found().stream().anyMatch(one -> one.row().header().equals(header))) {
+            return PieceStatus.VOUCHED;
+        }
+        return asked.silent().isEmpty() && asked.asked() > 0
+                ? PieceStatus.NOBODYS
+                : PieceStatus.UNKNOWN;
+    }
+
+    boolean isRevoked(ClusterState state, PieceHeader piece) {
+        return revoked.of(state, ClusterState::revokedSince)
+                .test(piece.record().client(), piece.record().backupTimeMicros());
+    }
+
+    /** See {@link PoolStateView#unendable}. */
+    Set<ChunkId> unendable(ClusterState state, Instant now) {
+        BiPredicate<UUID, Long> since = revoked.of(state, ClusterState::revokedSince);
+        return state.jobs().stream()
+                .filter(job ->
+                        job.row()
+                                .filter(row -> since.test(row.client(), row.backupTimeMicros()))
+                                .filter(row ->
+                                        PoolStateView.Ended.isLocked(row, now)
+                                                || state.holdOn(row.piece(), row.client())
+                                                        .isPresent())
+                                .isPresent())
+                .flatMap(job -> job.pieceHeader().stream())
+                .collect(Collectors.toSet());
+    }
+
+    Map<ChunkId, UUID> givenUp(ClusterState state) {
+        return givenUp.of(
+                state,
+                _ -> {
+                    BiPredicate<UUID, Long> since = revoked.of(state, ClusterState::revokedSince);
+                    return state.endings().stream()
+                            .flatMap(ending -> ending.piece().stream())
+                            .filter(piece -> since.test(piece.client(), 0L))
+                            .filter(piece -> state.holdOn(piece.piece(), piece.client()).isEmpty())
+                            .collect(
+                                    Collectors.toMap(
+                                            piece -> piece.header(),
+                                            piece -> piece.client(),
+                                            (one, _) -> one));
+                });
+    }
+}

@@ -1,0 +1,117 @@
+package io.holdfast.node.stores;
+
+import io.holdfast.node.api.ApiException;
+import io.holdfast.node.state.ClusterLog;
+import io.holdfast.node.state.PeerClients;
+import io.holdfast.node.state.PoolQueries;
+import io.holdfast.node.state.StateQueries;
+import io.holdfast.replication.pool.PoolSyncStatus;
+import io.holdfast.replication.state.ClusterState;
+import io.holdfast.replication.state.StateCommand;
+import io.holdfast.replication.state.VersionedResource;
+import io.holdfast.standard.DeviceResource;
+import io.holdfast.standard.Endpoint;
+import io.holdfast.standard.PoolMap;
+import io.holdfast.standard.PoolResource;
+import io.holdfast.standard.Resource;
+import io.holdfast.storage.grid.GridEngine;
+import java.io.IOException;
+import java.io.UncheckedIOException;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.UUID;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/** Reconciles the pools with their devices' configuration, one step in each round. Runs on the active leader, and keeps nothing. */
+public final class PoolReconciler {
+    private static final Logger LOG = LoggerFactory.getLogger(PoolReconciler.class);
+
+    /** Asks the members of a pool how far they are. */
+    public interface Census {
+        /** By node; without those that do not answer. Blocks. */
+        Map<String, PoolSyncStatus> ask(PoolResource pool) throws IOException;
+    }
+
+    private final ClusterLog log;
+    private final PoolMap.Placer placer;
+    private final Census census;
+
+    public PoolReconciler(ClusterLog log, PoolMap.Placer placer, Census census) {
+        this.log = log;
+        this.placer = placer;
+        this.census = census;
+    }
+
+    /** With Ignite's affinity function, which is loaded when a pool first changes, and the members' grid. */
+    public static PoolReconciler byGrid(ClusterLog log, PeerClients peers) {
+        return new PoolReconciler(
+                log,
+                PoolReconciler::place,
+                // No step is taken unless all of them answer, so any one can be asked.
+                pool -> peers.member(pool.goal().members().getFirst().endpoint()).census());
+    }
+
+    private static List<Integer> place(List<String> nodes) {
+        try {
+            return GridEngine.load().placer().owners(nodes);
+        } catch (IOException e) {
+            throw new UncheckedIOException(e);
+        }
+    }
+
+    public void round() {
+        StateQueries lookup = StateQueries.in(log.state());
+        for (DeviceResource device : lookup.devices()) {
+            try {
+                PoolQueries.wished(lookup, device)
+                        .forEach((name, members) -> wish(lookup, name, members));
+            } catch (ApiException e) {
+                LOG.debug(
+                        "The pool of device {} stays as it is: {}", device.name(), e.getMessage());
+            } catch (UncheckedIOException e) {
+                LOG.warn("The pool of device {} cannot change: {}", device.name(), e.getMessage());
+            }
+        }
+        ClusterState state = log.state();
+        for (PoolResource pool : PoolQueries.of(state)) {
+            try {
+                if (!pool.state().equals("steady")) {
+                    write(state, pool, PoolSyncStatus.next(pool, census.ask(pool)));
+                }
+            } catch (IOException | ApiException e) {
+                LOG.info("The pool at {} goes on later: {}", pool.storage(), e.getMessage());
+            }
+        }
+    }
+
+    private void wish(StateQueries lookup, Endpoint name, List<PoolMap.Member> members) {
+        PoolResource pool =
+                PoolQueries.at(lookup.state(), name)
+                        .orElseGet(() ->
+                                PoolResource.of(
+                                        new PoolMap.Member(
+                                                PeerClients.nodeAt(lookup.mbr(), name), name)));
+        write(lookup.state(), pool, pool.wish(members, placer));
+    }
+
+    /** In the place of the very version that it was made from. */
+    private void write(ClusterState state, PoolResource before, PoolResource next) {
+        if (next.equals(before)) {
+            return;
+        }
+        Optional<VersionedResource> old =
+                state.resource(Resource.Type.POOL, next.storage().toString());
+        log.submit(
+                new StateCommand.PutResource(
+                        next.toResource(
+                                old.map(one -> one.resource().id()).orElseGet(UUID::randomUUID)),
+                        old.map(VersionedResource::version).orElse(StateCommand.NEW)));
+        LOG.info(
+                "The pool at {} is {}, with {} as its goal",
+                next.storage(),
+                next.state(),
+                next.goal());
+    }
+}

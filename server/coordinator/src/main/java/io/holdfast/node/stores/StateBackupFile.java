@@ -1,0 +1,182 @@
+package io.holdfast.node.stores;
+
+import com.google.protobuf.ByteString;
+import io.holdfast.chunk.folder.FolderChunkStore;
+import io.holdfast.common.DurableFile;
+import io.holdfast.common.FileAccessCheck;
+import io.holdfast.replication.state.LogTail;
+import io.holdfast.standard.Epoch;
+import java.io.ByteArrayInputStream;
+import java.io.ByteArrayOutputStream;
+import java.io.DataInputStream;
+import java.io.DataOutputStream;
+import java.io.IOException;
+import java.nio.ByteBuffer;
+import java.nio.charset.StandardCharsets;
+import java.nio.file.Files;
+import java.nio.file.NoSuchFileException;
+import java.nio.file.Path;
+import java.nio.file.StandardCopyOption;
+import java.security.GeneralSecurityException;
+import java.security.PrivateKey;
+import java.security.SecureRandom;
+import java.security.interfaces.ECPrivateKey;
+import java.time.Instant;
+import java.util.Arrays;
+import java.util.List;
+import java.util.Optional;
+import java.util.UUID;
+import java.util.function.Consumer;
+import javax.crypto.Cipher;
+import javax.crypto.Mac;
+import javax.crypto.spec.GCMParameterSpec;
+import javax.crypto.spec.SecretKeySpec;
+
+/**
+ * The copy of the cluster state in a store's file {@code RECORD}; {@code RECORD.before} is the previous copy. It is sealed with the
+ * cluster's key, so a store's disk alone tells nothing of it, and cannot change it. Big-endian:
+ *
+ * <pre>
+ * 4 bytes "HFR1"   32 bytes salt   AES-256-GCM with nonce 0 under HMAC-SHA-256(cluster's private key, these 36 bytes) of:
+ * u64 written   u64 promise   u64 u64 lineage   u64 term   u64 index   u16 n, n bytes node   u16 n, n bytes settings   the state
+ * </pre>
+ *
+ * @param node that wrote it
+ * @param written when, by that node's clock; whole milliseconds
+ * @param promise the highest epoch that the node obeyed then
+ * @param settings the sections of its {@code node.yml} that hold on any machine
+ * @param tail the record
+ */
+public record StateBackupFile(
+        String node, Instant written, Epoch promise, String settings, LogTail tail) {
+    private static final byte[] MAGIC = "HFR1".getBytes(StandardCharsets.US_ASCII);
+    private static final int HEAD_BYTES = 36;
+    private static final int TAG_BYTES = 16;
+    private static final String BEFORE = FolderChunkStore.RECORD + ".before";
+
+    /** The file's bytes. */
+    public byte[] seal(PrivateKey clusterKey, SecureRandom random) throws IOException {
+        ByteArrayOutputStream fields = new ByteArrayOutputStream();
+        DataOutputStream out = new DataOutputStream(fields);
+        out.writeLong(written.toEpochMilli());
+        out.writeLong(promise.encoded());
+        out.writeLong(tail.lineage().getMostSignificantBits());
+        out.writeLong(tail.lineage().getLeastSignificantBits());
+        out.writeLong(tail.lastTerm());
+        out.writeLong(tail.lastIndex());
+        out.writeUTF(node);
+        out.writeUTF(settings);
+        ByteString plain =
+                ByteString.copyFrom(fields.toByteArray()).concat(tail.materialize().toBytes());
+        byte[] salt = new byte[HEAD_BYTES - MAGIC.length];
+        random.nextBytes(salt);
+        ByteBuffer file =
+                ByteBuffer.allocate(HEAD_BYTES + plain.size() + TAG_BYTES).put(MAGIC).put(salt);
+        try {
+            Cipher cipher = cipher(Cipher.ENCRYPT_MODE, clusterKey, file.array());
+            for (ByteBuffer part : plain.asReadOnlyByteBufferList()) {
+                cipher.update(part, file);
+            }
+            return file.put(cipher.doFinal()).array();
+        } catch (GeneralSecurityException e) {
+            throw new IllegalStateException("This JDK lacks AES-GCM", e);
+        }
+    }
+
+    /**
+     * Reads what {@link #seal} made.
+     *
+     * @throws IOException when it is none, was changed, or is another cluster's
+     */
+    public static StateBackupFile open(byte[] file, PrivateKey clusterKey) throws IOException {
+        if (file.length < HEAD_BYTES + TAG_BYTES
+                || !Arrays.equals(MAGIC, Arrays.copyOf(file, MAGIC.length))) {
+            throw new IOException("it is damaged, or of a newer program");
+        }
+        byte[] plain;
+        try {
+            plain =
+                    cipher(Cipher.DECRYPT_MODE, clusterKey, file)
+                            .doFinal(file, HEAD_BYTES, file.length - HEAD_BYTES);
+        } catch (GeneralSecurityException e) {
+            throw new IOException("it is damaged, or of another cluster", e);
+        }
+        DataInputStream in = new DataInputStream(new ByteArrayInputStream(plain));
+        Instant written = Instant.ofEpochMilli(in.readLong());
+        Epoch promise = Epoch.decode(in.readLong());
+        UUID lineage = new UUID(in.readLong(), in.readLong());
+        long term = in.readLong();
+        long index = in.readLong();
+        String node = in.readUTF();
+        String settings = in.readUTF();
+        return new StateBackupFile(
+                node,
+                written,
+                promise,
+                settings,
+                new LogTail(lineage, term, index, ByteString.readFrom(in), List.of(), term, index));
+    }
+
+    private static Cipher cipher(int mode, PrivateKey clusterKey, byte[] file)
+            throws GeneralSecurityException {
+        // The number, not its encoding, which another JDK may write otherwise.
+        byte[] secret =
+                clusterKey instanceof ECPrivateKey ec
+                        ? ec.getS().toByteArray()
+                        : clusterKey.getEncoded();
+        Mac mac = Mac.getInstance("HmacSHA256");
+        mac.init(new SecretKeySpec(secret, "HmacSHA256"));
+        Cipher cipher = Cipher.getInstance("AES/GCM/NoPadding");
+        cipher.init(
+                mode,
+                new SecretKeySpec(mac.doFinal(Arrays.copyOf(file, HEAD_BYTES)), "AES"),
+                new GCMParameterSpec(8 * TAG_BYTES, new byte[12]));
+        return cipher;
+    }
+
+    /**
+     * The newest copy in a store's folder that can be read; empty when there is none.
+     *
+     * @param unread told of each file that cannot be, in a sentence
+     */
+    public static Optional<StateBackupFile> read(
+            Path store, PrivateKey clusterKey, Consumer<String> unread) {
+        for (Path file : files(store)) {
+            try {
+                FileAccessCheck.requireReadable(file);
+                if (Files.size(file) > Math.min(1 << 30, Runtime.getRuntime().maxMemory() / 4)) {
+                    throw new IOException("it is too large for the memory of this program");
+                }
+                return Optional.of(open(Files.readAllBytes(file), clusterKey));
+            } catch (NoSuchFileException e) {
+                // Never written, or just now becoming the one before.
+            } catch (IOException e) {
+                unread.accept("The record's copy " + file + " cannot be read: " + e.getMessage());
+            }
+        }
+        return Optional.empty();
+    }
+
+    /** Where the copies in a store are, the newest first. */
+    static List<Path> files(Path store) {
+        return List.of(store.resolve(FolderChunkStore.RECORD), store.resolve(BEFORE));
+    }
+
+    /**
+     * Makes this the newest copy in a store's folder, durably. Where that fails, the one before stays.
+     *
+     * @return its bytes
+     */
+    public int write(Path store, PrivateKey clusterKey, SecureRandom random) throws IOException {
+        byte[] bytes = seal(clusterKey, random);
+        Path file = store.resolve(FolderChunkStore.RECORD);
+        Path next = store.resolve(FolderChunkStore.RECORD + ".next");
+        DurableFile.write(next, bytes);
+        if (Files.exists(file)) {
+            Files.move(file, store.resolve(BEFORE), StandardCopyOption.ATOMIC_MOVE);
+        }
+        Files.move(next, file, StandardCopyOption.ATOMIC_MOVE);
+        DurableFile.syncFolder(store);
+        return bytes.length;
+    }
+}

@@ -1,0 +1,176 @@
+package io.holdfast.node.stores;
+
+import io.holdfast.node.config.NodeConfig;
+import io.holdfast.node.config.NodeStoreBinding;
+import io.holdfast.node.config.NodeYamlEditor;
+import io.holdfast.node.init.ClusterFolderLayout;
+import io.holdfast.node.view.HealthChecks.Fact;
+import io.holdfast.replication.raft.RaftListener;
+import io.holdfast.replication.raft.SubmitException;
+import io.holdfast.replication.state.ClusterState;
+import io.holdfast.replication.state.LogTail;
+import io.holdfast.standard.Epoch;
+import io.holdfast.standard.TextFiles;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.security.PrivateKey;
+import java.security.SecureRandom;
+import java.time.Duration;
+import java.time.InstantSource;
+import java.util.List;
+import java.util.Optional;
+import java.util.UUID;
+import java.util.concurrent.CountDownLatch;
+import java.util.concurrent.Semaphore;
+import java.util.concurrent.TimeUnit;
+import java.util.function.Supplier;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Keeps the {@link StateBackupFile} in this node's store up to date with the cluster state. It writes the whole after a change, and
+ * then pauses for a second, or for a second a megabyte: so far a copy may be behind, and so much it costs the disk at most.
+ * While nothing changes it does nothing. Thread-safe.
+ */
+public final class StateBackupWriter implements RaftListener, AutoCloseable {
+    private static final Logger LOG = LoggerFactory.getLogger(StateBackupWriter.class);
+    private static final Duration PAUSE = Duration.ofSeconds(1);
+    private static final Duration RETRY = Duration.ofSeconds(5);
+    private static final int BYTES_A_MILLI = 1_000;
+
+    private final String node;
+    private final Path store;
+    private final PrivateKey key;
+    private final String settings;
+    private final StateSource source;
+    private final Supplier<Epoch> promise;
+    private final InstantSource clock;
+    private final SecureRandom random = new SecureRandom();
+    private final Semaphore changes = new Semaphore(1);
+    private final CountDownLatch closed = new CountDownLatch(1);
+    private Optional<Position> copied = Optional.empty();
+    private boolean looked;
+    private volatile List<Fact> facts = List.of();
+
+    /** Where the record comes from. */
+    @FunctionalInterface
+    public interface StateSource {
+        /** All that this node has of it. @throws SubmitException.Unavailable while it has no lineage */
+        LogTail tail() throws IOException;
+    }
+
+    /** How far a record has come. */
+    private record Position(UUID lineage, long term, long index) {
+        static Position of(LogTail tail) {
+            return new Position(tail.lineage(), tail.lastTerm(), tail.lastIndex());
+        }
+
+        boolean has(Position other) {
+            return lineage.equals(other.lineage)
+                    && (term > other.term || term == other.term && index >= other.index);
+        }
+    }
+
+    /** For a node with a store; nothing is written before {@link #start}. */
+    public StateBackupWriter(
+            NodeConfig config, StateSource source, Supplier<Epoch> promise, InstantSource clock)
+            throws IOException {
+        this.node = config.node();
+        this.store = new NodeStoreBinding(config).folder();
+        this.key = ClusterFolderLayout.readClusterKey(config.identity());
+        this.settings =
+                NodeYamlEditor.settings(TextFiles.decode(Files.readAllBytes(config.file())));
+        this.source = source;
+        this.promise = promise;
+        this.clock = clock;
+    }
+
+    /** Begins, on a thread of its own. */
+    public void start() {
+        Thread.ofVirtual().name("record-copy").start(this::run);
+    }
+
+    @Override
+    public void applied(UUID lineage, long term, long index, ClusterState state) {
+        changes.release();
+    }
+
+    /** That the newest copy was not written, while it is so. */
+    public List<Fact> facts() {
+        return facts;
+    }
+
+    private void run() {
+        try {
+            Duration pause;
+            do {
+                changes.acquire();
+                changes.drainPermits();
+                pause = copy();
+            } while (!closed.await(pause.toMillis(), TimeUnit.MILLISECONDS));
+        } catch (InterruptedException e) {
+            Thread.currentThread().interrupt();
+        }
+    }
+
+    /**
+     * Writes a copy, unless the store's is as new: a member that catches up knows less for a while.
+     *
+     * @return the pause before the next
+     */
+    synchronized Duration copy() {
+        if (closed.getCount() == 0) {
+            return Duration.ZERO;
+        }
+        try {
+            LogTail tail = source.tail();
+            if (tail.key().isEmpty()
+                    || inStore().filter(there -> there.has(Position.of(tail))).isPresent()) {
+                return PAUSE;
+            }
+            int bytes =
+                    new StateBackupFile(node, clock.instant(), promise.get(), settings, tail)
+                            .write(store, key, random);
+            copied = Optional.of(Position.of(tail));
+            facts = List.of();
+            return Duration.ofMillis(Math.max(PAUSE.toMillis(), bytes / BYTES_A_MILLI));
+        } catch (SubmitException.Unavailable e) {
+            return PAUSE; // between two lineages: the next one brings entries
+        } catch (IOException | RuntimeException e) {
+            if (facts.isEmpty()) {
+                LOG.error(
+                        "The record's copy in {} is not written; it is tried again: {}",
+                        store,
+                        e.toString());
+            }
+            facts = List.of(new Fact.RecordNotCopied(node, String.valueOf(e.getMessage())));
+            changes.release();
+            return RETRY;
+        }
+    }
+
+    /** Copies that do not open are kept under other names: they may be all that is left of another cluster. */
+    private Optional<Position> inStore() throws IOException {
+        if (!looked) {
+            copied =
+                    StateBackupFile.read(store, key, LOG::warn)
+                            .map(copy -> Position.of(copy.tail()));
+            for (Path file : StateBackupFile.files(store)) {
+                if (copied.isEmpty() && Files.exists(file)) {
+                    Files.move(file, Path.of(file + ".unread-" + clock.millis()));
+                }
+            }
+            looked = true;
+        }
+        return copied;
+    }
+
+    /** Writes what has changed since the last copy, and ends. */
+    @Override
+    public synchronized void close() {
+        var _ = copy();
+        closed.countDown();
+        changes.release();
+    }
+}

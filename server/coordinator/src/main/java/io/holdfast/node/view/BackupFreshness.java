@@ -1,0 +1,367 @@
+package io.holdfast.node.view;
+
+import io.holdfast.node.api.ApiException;
+import io.holdfast.node.api.ClientView;
+import io.holdfast.node.api.Moment;
+import io.holdfast.node.api.StatusView.Need;
+import io.holdfast.node.init.AgentPublicKey;
+import io.holdfast.node.jobs.BackupStartTimes;
+import io.holdfast.node.jobs.ClientUploadQuota;
+import io.holdfast.node.jobs.JobPlanner;
+import io.holdfast.node.jobs.JobScheduler;
+import io.holdfast.node.jobs.RpoCompliance;
+import io.holdfast.node.jobs.RtoCompliance;
+import io.holdfast.node.state.StateQueries;
+import io.holdfast.node.state.StateQueries.Client;
+import io.holdfast.node.view.HealthChecks.Fact;
+import io.holdfast.node.view.HealthChecks.Run;
+import io.holdfast.replication.state.AwaitedPieces;
+import io.holdfast.replication.state.ClusterState;
+import io.holdfast.replication.state.JobRecord;
+import io.holdfast.replication.state.JobState;
+import io.holdfast.replication.state.ReplicationStatus;
+import io.holdfast.standard.FormatException;
+import io.holdfast.standard.Site;
+import io.holdfast.standard.TimeSpan;
+import io.holdfast.standard.Uuid7;
+import java.time.Instant;
+import java.time.temporal.ChronoUnit;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+import java.util.TreeSet;
+import java.util.UUID;
+import java.util.function.Function;
+import java.util.stream.Collectors;
+
+/**
+ * Computes the age of each client's newest good backup, and the outcomes of its scheduled and newest ones. Pure. It looks
+ * at every client, and at its newest jobs.
+ */
+public final class BackupFreshness {
+    private BackupFreshness() {}
+
+    /** Of each client that is not retired. */
+    public static List<Fact> facts(StateQueries lookup, Instant now) {
+        ClusterState state = lookup.state();
+        Map<UUID, Long> open = new HashMap<>();
+        for (JobRecord job : state.openJobs()) {
+            if (job.kind().equals("backup")) {
+                open.merge(job.client(), job.openedMicros(), Math::max);
+            }
+        }
+        List<Fact> facts = new ArrayList<>();
+        BackupStartTimes turns = new BackupStartTimes(lookup, now);
+        for (Client client : lookup.clients()) {
+            if (client.view().retired()) {
+                continue;
+            }
+            Site active = state.epoch().site();
+            boolean suspended = StateQueries.suspension(client.view(), active).isPresent();
+            Optional<Instant> started =
+                    turns.judged(client, HealthChecks.LATE)
+                            .filter(due -> micros(due) >= addedMicros(client.id()));
+            long good = backed(state, client.id(), now).orElse(0L);
+            JobRecord last = newest(state, client, now).orElse(null);
+            if (suspended && started.filter(due -> micros(due) > good).isPresent()) {
+                facts.add(new Fact.Suspended(client.view().name(), good, active));
+            } else if (started.filter(due -> micros(due) > good).isPresent()) {
+                facts.add(fact(state, client, good, started.get(), open));
+            } else if (last != null && !last.isGoodBackup() && last.openedMicros() > good) {
+                facts.add(
+                        new Fact.NotGood(
+                                client.view().name(), good, last.openedMicros(), run(last)));
+            } else if (last != null && leftOut(last) > 0) {
+                facts.add(
+                        new Fact.LeftOut(
+                                client.view().name(),
+                                leftOut(last),
+                                last.openedMicros(),
+                                last.id().toString()));
+            } else if (last != null
+                    && last.state() == JobState.COMPLETE_WITH_WARNINGS
+                    && last.totals().files() == 0) {
+                facts.add(new Fact.Empty(client.view().name(), last.id().toString()));
+            }
+            if (last != null
+                    && last.row()
+                            .filter(r -> r.optional().containsKey(JobRecord.AFTER_FAILED))
+                            .isPresent()) {
+                facts.add(new Fact.AfterFailed(client.view().name(), last.id().toString()));
+            }
+        }
+        for (Client client : lookup.clients()) {
+            state.backedMicros(client.id())
+                    .filter(at -> Moment.isToCome(at, micros(now)))
+                    .ifPresent(at -> facts.add(new Fact.OfFuture(client.view().name(), at)));
+        }
+        Map<UUID, RpoCompliance> points = RpoCompliance.all(lookup, micros(now));
+        for (Client client : lookup.clients()) {
+            RpoCompliance point = points.get(client.id());
+            // That the other site is away is told once, not for each client.
+            boolean away = state.repl().mode() != ReplicationStatus.Mode.SYNC;
+            if (point != null
+                    && ((away ? point.isLate(micros(now)) : point.isMissed(micros(now)))
+                            || point.isTooSlow())) {
+                facts.add(
+                        new Fact.Rpo(
+                                client.view().name(),
+                                client.view().group(),
+                                point.target(),
+                                micros(now) - point.greenMicros(),
+                                point.takes(),
+                                point.isTooSlow()));
+            }
+        }
+        Map<UUID, RtoCompliance> times = RtoCompliance.all(lookup);
+        for (Client client : lookup.clients()) {
+            Optional.ofNullable(times.get(client.id()))
+                    .filter(RtoCompliance::isMissed)
+                    .ifPresent(time ->
+                            facts.add(
+                                    new Fact.Rto(
+                                            client.view().name(),
+                                            client.view().group(),
+                                            time.target(),
+                                            time.measured().orElseThrow().takes(),
+                                            time.measured().orElseThrow().atMicros())));
+        }
+        Map<UUID, Long> stranded = stranded(state);
+        for (Client client : lookup.clients()) {
+            Long began = stranded.get(client.id());
+            if (began != null) {
+                facts.add(new Fact.Stranded(client.view().name(), began));
+            }
+        }
+        return facts;
+    }
+
+    /** The backups that a lost site had acknowledged, and that are not known to be at this one. */
+    private static List<JobRecord> strandedJobs(ClusterState state) {
+        return state.lossLedger().stream()
+                .flatMap(entry -> state.job(entry.job()).stream())
+                .filter(job -> job.isGoodBackup() && job.isUnprotectedPiece() && !job.recovered())
+                .filter(job -> job.epoch().site() != state.epoch().site())
+                .toList();
+    }
+
+    /** Of each client whose newest good backup is such a one, when that began. */
+    private static Map<UUID, Long> stranded(ClusterState state) {
+        return strandedJobs(state).stream()
+                .filter(job ->
+                        state.backedMicros(job.client()).equals(Optional.of(job.openedMicros())))
+                .collect(Collectors.toMap(JobRecord::client, JobRecord::openedMicros, Math::max));
+    }
+
+    /** For each client, when the newest good backup began that the active site is known to have. */
+    public static Function<UUID, Optional<Long>> restorable(ClusterState state, Instant now) {
+        Set<UUID> clients = stranded(state).keySet();
+        return client ->
+                clients.contains(client)
+                        ? state.jobsOf(client).stream()
+                                .filter(job -> job.isGoodBackup() && job.isProtected())
+                                .map(JobRecord::openedMicros)
+                                .findFirst()
+                        : backed(state, client, now);
+    }
+
+    /** When the newest good backup of a client began, of those that are not dated in the future. */
+    private static Optional<Long> backed(ClusterState state, UUID client, Instant now) {
+        Optional<Long> newest = state.backedMicros(client);
+        return newest.filter(at -> Moment.isToCome(at, micros(now))).isEmpty()
+                ? newest
+                : state.jobsOf(client).stream()
+                        .filter(JobRecord::isGoodBackup)
+                        .map(JobRecord::openedMicros)
+                        .filter(at -> !Moment.isToCome(at, micros(now)))
+                        .findFirst();
+    }
+
+    /** The newest backup of a client's own sources that has come to an end by itself. */
+    private static Optional<JobRecord> newest(ClusterState state, Client client, Instant now) {
+        for (JobRecord job : state.jobsOf(client.id())) {
+            if (job.kind().equals("backup")
+                    && !Moment.isToCome(job.openedMicros(), micros(now))
+                    && (job.state().isComplete() || job.state() == JobState.FAILED)
+                    && JobPlanner.covers(job.job().pairs().getFirst().input(), client.view())) {
+                return Optional.of(job);
+            }
+        }
+        return Optional.empty();
+    }
+
+    /** The clients whose newest backup has warned, of whatever. Not each warning needs somebody. */
+    public static List<Need> warned(StateQueries lookup, Instant now) {
+        return lookup.clients().stream()
+                .filter(client -> !client.view().retired())
+                .flatMap(client ->
+                        newest(lookup.state(), client, now)
+                                .filter(job -> job.state() == JobState.COMPLETE_WITH_WARNINGS)
+                                .map(job ->
+                                        ClientHealthChecks.warned(client.view().name(), run(job)))
+                                .stream())
+                .toList();
+    }
+
+    private static long leftOut(JobRecord job) {
+        return job.row()
+                .map(row -> row.optional().get(JobRecord.LEFT_OUT))
+                .map(Long::parseLong)
+                .orElse(0L);
+    }
+
+    private static Run run(JobRecord job) {
+        return new Run(job.id().toString(), job.state().name(), job.message());
+    }
+
+    private static Fact fact(
+            ClusterState state, Client client, long good, Instant due, Map<UUID, Long> open) {
+        return new Fact.Backup(
+                client.view().name(),
+                good,
+                micros(due),
+                state.job(JobScheduler.jobId(client.id(), due.toEpochMilli()))
+                        .map(BackupFreshness::run),
+                Optional.ofNullable(open.get(client.id())));
+    }
+
+    /**
+     * Seconds since the newest good backup of each client began, by name; of one that never had any, since it was
+     * added. Retired ones are backed up no more.
+     */
+    public static Map<String, Double> ages(StateQueries lookup, Instant now) {
+        Map<String, Double> ages = new java.util.TreeMap<>();
+        Function<UUID, Optional<Long>> restorable = restorable(lookup.state(), now);
+        for (Client client : lookup.clients()) {
+            if (!client.view().retired()) {
+                long since =
+                        restorable.apply(client.id()).orElseGet(() -> addedMicros(client.id()));
+                ages.put(client.view().name(), Math.max(0, (micros(now) - since) / 1e6));
+            }
+        }
+        return ages;
+    }
+
+    /** Names of the clients that are backed up by schedule while the active site stays what it is. */
+    public static Set<String> names(StateQueries lookup) {
+        return lookup.clients().stream()
+                .filter(c ->
+                        StateQueries.unbacked(c.view(), lookup.state().epoch().site()).isEmpty()
+                                && JobScheduler.schedule(lookup, c).isPresent())
+                .map(c -> c.view().name())
+                .collect(Collectors.toCollection(TreeSet::new));
+    }
+
+    /** When each client was backed up last, and will be next; by name. */
+    public static List<ClientView> clients(StateQueries lookup, Instant now) {
+        Map<UUID, RpoCompliance> points = RpoCompliance.all(lookup, micros(now));
+        Map<UUID, RtoCompliance> times = RtoCompliance.all(lookup);
+        Function<UUID, Optional<Long>> restorable = restorable(lookup.state(), now);
+        BackupStartTimes turns = new BackupStartTimes(lookup, now);
+        Set<UUID> revoked = revoked(lookup.state());
+        return lookup.clients().stream()
+                .map(c ->
+                        client(
+                                lookup,
+                                c,
+                                turns.next(c).map(BackupFreshness::micros),
+                                restorable.apply(c.id()),
+                                Optional.ofNullable(points.get(c.id())),
+                                Optional.ofNullable(times.get(c.id())),
+                                revoked.contains(c.id()),
+                                now))
+                .toList();
+    }
+
+    /** The clients that were revoked, and of which no agent has joined since. */
+    private static Set<UUID> revoked(ClusterState state) {
+        Set<UUID> revoked = new HashSet<>();
+        new AwaitedPieces(state)
+                .revokedUntil()
+                .forEach((id, second) -> {
+                    Instant until = Instant.ofEpochSecond(second);
+                    try {
+                        state.resource(id)
+                                .filter(client -> AgentPublicKey.areEnded(client.resource(), until))
+                                .ifPresent(_ -> revoked.add(id));
+                    } catch (FormatException e) {
+                        revoked.add(id); // nobody can prove such a key
+                    }
+                });
+        return revoked;
+    }
+
+    private static ClientView.Rpo rpo(RpoCompliance point, Instant now) {
+        double takes = point.takes().toMillis() / 1e3;
+        return new ClientView.Rpo(
+                TimeSpan.of(point.target()),
+                (micros(now) - point.greenMicros()) / 1e6,
+                !point.isMissed(micros(now)),
+                takes,
+                point.isTooSlow() ? "its backups take longer than that" : null);
+    }
+
+    private static ClientView.Rto rto(RtoCompliance time) {
+        Optional<RtoCompliance.Measured> measured = time.measured();
+        return new ClientView.Rto(
+                TimeSpan.of(time.target()),
+                measured.map(m -> m.takes().toMillis() / 1e3).orElse(null),
+                measured.map(m -> Moment.of(m.atMicros())).orElse(null),
+                measured.map(_ -> !time.isMissed()).orElse(null));
+    }
+
+    private static ClientView client(
+            StateQueries lookup,
+            Client client,
+            Optional<Long> nextStart,
+            Optional<Long> lastMicros,
+            Optional<RpoCompliance> point,
+            Optional<RtoCompliance> time,
+            boolean revoked,
+            Instant now) {
+        Optional<String> unbacked =
+                StateQueries.unbacked(client.view(), lookup.state().epoch().site());
+        Optional<Moment> next =
+                nextStart
+                        .filter(_ -> unbacked.isEmpty())
+                        .map(at ->
+                                point.map(p -> Math.min(at, Math.max(micros(now), p.dueMicros())))
+                                        .orElse(at))
+                        .map(Moment::of);
+        String idle = unbacked.orElse("its group has no schedule of backups");
+        return new ClientView(
+                client.id(),
+                client.view().name(),
+                lastMicros.map(Moment::of).orElse(null),
+                next.orElse(null),
+                next.isPresent() ? null : idle,
+                point.map(p -> rpo(p, now)).orElse(null),
+                time.map(BackupFreshness::rto).orElse(null),
+                quota(lookup, client, now).orElse(null),
+                ClientView.Facts.of(client.view(), revoked));
+    }
+
+    private static Optional<ClientView.Quota> quota(
+            StateQueries lookup, Client client, Instant now) {
+        try {
+            return ClientUploadQuota.of(lookup, client, micros(now))
+                    .map(q ->
+                            new ClientView.Quota(q.limit(), q.sent(), Moment.of(q.sinceMicros())));
+        } catch (ApiException e) {
+            return Optional.empty(); // its group or policy is gone, which is told elsewhere
+        }
+    }
+
+    /** When a client was added, as its id says; 0 when that says nothing. */
+    public static long addedMicros(UUID client) {
+        return client.version() == 7 ? Uuid7.epochMillis(client) * 1000 : 0;
+    }
+
+    private static long micros(Instant at) {
+        return ChronoUnit.MICROS.between(Instant.EPOCH, at);
+    }
+}

@@ -1,0 +1,214 @@
+package io.holdfast.node.view;
+
+import static io.holdfast.node.view.HealthChecks.micros;
+import static io.holdfast.node.view.HealthChecks.span;
+import static io.holdfast.node.view.HealthChecks.time;
+
+import io.holdfast.node.api.StatusView.Need;
+import io.holdfast.node.view.HealthChecks.Fact;
+import io.holdfast.node.view.HealthChecks.Run;
+import io.holdfast.standard.TimeSpan;
+import java.time.Duration;
+import java.util.Optional;
+
+/** The {@link HealthChecks} for one client's backups. Pure. */
+final class ClientHealthChecks {
+    /** A machine that is started again is back before. */
+    private static final Duration REBOOT = Duration.ofMinutes(2);
+
+    private ClientHealthChecks() {}
+
+    static Optional<Need> silent(Fact.AgentSilent f, long nowMicros) {
+        if (f.neverReached()) {
+            return Optional.of(
+                    new Need(
+                            "agent-silent",
+                            "client " + f.client(),
+                            "Client "
+                                    + f.client()
+                                    + " has no backup, and its agent at "
+                                    + f.address()
+                                    + " has not answered yet. Install and start it, or correct the address",
+                            "holdfast client show " + f.client()));
+        }
+        if (nowMicros - f.sinceMicros() < micros(REBOOT)) {
+            return Optional.empty();
+        }
+        return Optional.of(
+                new Need(
+                        "agent-silent",
+                        "client " + f.client(),
+                        "The agent of client "
+                                + f.client()
+                                + " at "
+                                + f.address()
+                                + " does not answer since "
+                                + time(f.sinceMicros())
+                                + ": its next backup will fail. Start it, or its machine",
+                        "holdfast client show " + f.client()));
+    }
+
+    static Optional<Need> backup(Fact.Backup f) {
+        boolean goesOn = f.openMicros().filter(began -> began >= f.dueMicros()).isPresent();
+        if (goesOn || f.goodMicros() >= f.dueMicros()) {
+            return Optional.empty();
+        }
+        Optional<String> before =
+                f.openMicros()
+                        .map(began ->
+                                "was left out: the one that began at "
+                                        + time(began)
+                                        + " still goes on");
+        return Optional.of(
+                new Need(
+                        f.run().isEmpty() ? "missed-backup" : "failed-backup",
+                        "client " + f.client(),
+                        hasNone(f.client(), f.goodMicros())
+                                + ": the scheduled one of "
+                                + time(f.dueMicros())
+                                + " "
+                                + f.run().map(Run::words).or(() -> before).orElse("was missed"),
+                        f.openMicros().isPresent()
+                                ? "holdfast jobs"
+                                : f.run()
+                                        .map(run -> "holdfast jobs " + run.job())
+                                        .orElse("holdfast backup " + f.client())));
+    }
+
+    static Need ofFuture(Fact.OfFuture f) {
+        return new Need(
+                "future-backup",
+                "client " + f.client(),
+                "Client "
+                        + f.client()
+                        + " has a backup of "
+                        + time(f.beganMicros())
+                        + ", which is yet to come: a clock was wrong when it was made. It stands for no"
+                        + " newer one; let it expire when there is another",
+                "holdfast pieces --client " + f.client());
+    }
+
+    static Need suspended(Fact.Suspended f) {
+        return new Need(
+                "suspended",
+                "client " + f.client(),
+                hasNone(f.client(), f.goodMicros())
+                        + ", and gets none while site "
+                        + f.active().word()
+                        + " is active: it has no address there. Give it one (--dr-address), or go"
+                        + " home",
+                "holdfast switchover --to " + f.active().peer().word());
+    }
+
+    static Need notGood(Fact.NotGood f) {
+        return new Need(
+                "failed-backup",
+                "client " + f.client(),
+                hasNone(f.client(), f.goodMicros())
+                        + ": the one of "
+                        + time(f.beganMicros())
+                        + " "
+                        + f.run().words(),
+                "holdfast jobs " + f.run().job());
+    }
+
+    static Need leftOut(Fact.LeftOut f) {
+        return new Need(
+                "incomplete-backup",
+                "client " + f.client(),
+                "The backup of client "
+                        + f.client()
+                        + " of "
+                        + time(f.beganMicros())
+                        + " lacks "
+                        + f.count()
+                        + (f.count() == 1 ? " file or folder" : " files or folders")
+                        + " that its agent could not read. Let it, or exclude them",
+                "holdfast jobs " + f.job());
+    }
+
+    static Need warned(String client, Run run) {
+        return new Need(
+                "warned-backup",
+                "client " + client,
+                "The newest backup of client " + client + " is " + run.words(),
+                "holdfast jobs " + run.job());
+    }
+
+    static Need rpo(Fact.Rpo f) {
+        return new Need(
+                "rpo",
+                "client " + f.client(),
+                "Client "
+                        + f.client()
+                        + " would lose what changed in "
+                        + span(f.losesMicros())
+                        + "; the policy of group "
+                        + f.group()
+                        + " allows "
+                        + TimeSpan.of(f.target())
+                        + (f.tooSlow()
+                                ? ". Its backups take "
+                                        + span(micros(f.takes()))
+                                        + ", so that cannot be held: allow more, or back up less"
+                                : ""),
+                "holdfast jobs --client " + f.client());
+    }
+
+    static Need rto(Fact.Rto f) {
+        return new Need(
+                "rto",
+                "client " + f.client(),
+                "A restore of client "
+                        + f.client()
+                        + " would take "
+                        + span(micros(f.takes()))
+                        + ", as the one of "
+                        + time(f.atMicros())
+                        + " shows; the policy of group "
+                        + f.group()
+                        + " allows "
+                        + TimeSpan.of(f.target())
+                        + ". Allow more, or make several clients of it",
+                "holdfast client show " + f.client());
+    }
+
+    static Need stranded(Fact.Stranded f) {
+        return new Need(
+                "stranded-backup",
+                "client " + f.client(),
+                "The newest backup of client "
+                        + f.client()
+                        + ", of "
+                        + time(f.beganMicros())
+                        + ", was made at the lost site and is not known to be here",
+                "holdfast loss-ledger");
+    }
+
+    static Need empty(Fact.Empty f) {
+        return new Need(
+                "empty-backup",
+                "client " + f.client(),
+                "The newest backup of client "
+                        + f.client()
+                        + " has no file at all. Correct its sources or excludes, or retire it",
+                "holdfast jobs " + f.job());
+    }
+
+    static Need afterFailed(Fact.AfterFailed f) {
+        return new Need(
+                "program-failed",
+                "client " + f.client(),
+                "The program after the newest backup of client "
+                        + f.client()
+                        + " has failed: what was stopped for the backup may still stand still",
+                "holdfast jobs " + f.job());
+    }
+
+    private static String hasNone(String client, long goodMicros) {
+        return "Client "
+                + client
+                + " has no good backup"
+                + (goodMicros == 0 ? "" : " since " + time(goodMicros));
+    }
+}

@@ -1,0 +1,120 @@
+package io.holdfast.node.view;
+
+import io.holdfast.common.LogSanitizer;
+import io.holdfast.node.api.Sizes;
+import io.holdfast.node.state.StateQueries;
+import io.holdfast.replication.raft.RaftListener;
+import io.holdfast.replication.state.AuditRecord;
+import io.holdfast.replication.state.ClusterState;
+import io.holdfast.replication.state.JobRecord;
+import io.holdfast.replication.state.JobState;
+import io.holdfast.replication.state.StateChangeEvent;
+import io.holdfast.standard.Resource;
+import java.time.Instant;
+import java.time.InstantSource;
+import java.time.temporal.ChronoUnit;
+import java.util.List;
+import java.util.Locale;
+import java.util.Optional;
+import java.util.UUID;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Writes what happens in the cluster into this node's log, in words: each backup and restore with its outcome, each
+ * resource that changes, and what operators did. All nodes write the same.
+ */
+public final class ClusterEventLogger implements RaftListener {
+    private static final Logger LOG = LoggerFactory.getLogger(ClusterEventLogger.class);
+    private static final int MOST_SAID = 500;
+
+    private final long since;
+
+    /** Writes what happens from now on: not again what is read from the disk at the start. */
+    public ClusterEventLogger(InstantSource clock) {
+        this.since = ChronoUnit.MICROS.between(Instant.EPOCH, clock.instant());
+    }
+
+    @Override
+    public void changed(
+            UUID lineage, ClusterState state, long timeMicros, List<StateChangeEvent> events) {
+        if (timeMicros >= since) {
+            StateQueries lookup = StateQueries.in(state);
+            events.forEach(event -> line(lookup, event).ifPresent(LOG::info));
+        }
+    }
+
+    /** What an event says to people; empty when it says nothing that another one does not. */
+    static Optional<String> line(StateQueries lookup, StateChangeEvent event) {
+        return switch (event) {
+            // Each second while one runs; the leader tells how it has ended.
+            case StateChangeEvent.ResourceWritten e
+                    when e.now().type() == Resource.Type.GROUP_RESTORE ->
+                    Optional.empty();
+            case StateChangeEvent.ResourceRemoved e
+                    when e.was().type() == Resource.Type.GROUP_RESTORE ->
+                    Optional.empty();
+            case StateChangeEvent.ResourceWritten e ->
+                    Optional.of(
+                            name(e.now())
+                                    + (e.before().isEmpty()
+                                            ? " is new"
+                                            : e.before().get().equals(e.now())
+                                                    ? " was written again"
+                                                    : " was changed"));
+            case StateChangeEvent.ResourceRemoved e -> Optional.of(name(e.was()) + " was removed");
+            case StateChangeEvent.JobChanged e -> job(lookup, e.before(), e.now());
+            case StateChangeEvent.ReplicationChanged e ->
+                    Optional.of(
+                            "Replication is " + e.now().mode() + ", and was " + e.before().mode());
+            case StateChangeEvent.Noted e -> Optional.of(noted(lookup, e.record()));
+        };
+    }
+
+    private static String name(Resource resource) {
+        return capital(resource.type().word()) + " " + LogSanitizer.of(resource.name());
+    }
+
+    private static String capital(String word) {
+        return word.substring(0, 1).toUpperCase(Locale.ROOT) + word.substring(1);
+    }
+
+    private static Optional<String> job(
+            StateQueries lookup, Optional<JobRecord> before, JobRecord job) {
+        String what =
+                capital(job.kind())
+                        + " of "
+                        + lookup.client(job.client())
+                                .map(c -> LogSanitizer.of(c.view().name()))
+                                .orElse("client " + job.client());
+        if (before.map(JobRecord::state).orElse(null) != job.state()) {
+            return Optional.of(
+                    job.state() == JobState.OPEN
+                            ? what + " begins: job " + job.id()
+                            : what + " is " + job.state() + outcome(job) + ": job " + job.id());
+        }
+        return job.isProtected() && before.filter(JobRecord::isProtected).isEmpty()
+                ? Optional.of(what + " is at the other site, too: job " + job.id())
+                : Optional.empty();
+    }
+
+    private static String outcome(JobRecord job) {
+        String said = LogSanitizer.of(job.message(), MOST_SAID);
+        return (job.state().isComplete()
+                        ? ", "
+                                + job.totals().files()
+                                + " files, "
+                                + Sizes.of(
+                                        job.row().isPresent()
+                                                ? job.totals().sourceBytes()
+                                                : job.totals().bytesRead())
+                        : "")
+                + (said.isEmpty() ? "" : " (" + said + ")");
+    }
+
+    private static String noted(StateQueries lookup, AuditRecord record) {
+        String subject = lookup.readable(record.subject());
+        return LogSanitizer.of(record.who() + ": " + record.what(), MOST_SAID)
+                + (subject.isEmpty() ? "" : " [" + LogSanitizer.of(subject) + "]");
+    }
+}

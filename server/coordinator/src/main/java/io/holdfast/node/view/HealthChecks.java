@@ -1,0 +1,676 @@
+package io.holdfast.node.view;
+
+import io.holdfast.node.api.GroupRestoreApi.GroupRestore;
+import io.holdfast.node.api.MethodApi.Check;
+import io.holdfast.node.api.Sizes;
+import io.holdfast.node.api.StatusView.Need;
+import io.holdfast.node.config.NodeStartHint;
+import io.holdfast.node.init.ClusterPlan;
+import io.holdfast.replication.site.HostHealthReport;
+import io.holdfast.replication.state.ClusterState;
+import io.holdfast.replication.state.JobRecord;
+import io.holdfast.standard.DeviceResource;
+import io.holdfast.standard.Endpoint;
+import io.holdfast.standard.Site;
+import io.holdfast.transport.tls.HandshakeLimiter.Flood;
+import java.time.Duration;
+import java.time.Instant;
+import java.time.temporal.ChronoUnit;
+import java.util.ArrayList;
+import java.util.Comparator;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.UUID;
+import java.util.concurrent.TimeUnit;
+
+/**
+ * Derives the problems that need attention from known facts. Pure. Each kind of {@link Fact} has its rule here, and nowhere else:
+ * status, its exit code and the metrics say the same.
+ */
+public final class HealthChecks {
+    /** A scheduled backup has begun by then, also when another node had to take over first. */
+    public static final Duration LATE = Duration.ofMinutes(5);
+
+    /** Clocks that are kept right are within a second; an operator's signature is good for five minutes. */
+    static final Duration CLOCK = Duration.ofMinutes(1);
+
+    /** A disk that is full within this needs somebody today. */
+    static final Duration FULL = Duration.ofDays(7);
+
+    /** A node that is started again is back before. */
+    static final Duration SILENT = Duration.ofMinutes(1);
+
+    /** Longer than the active site is silent when the line between the sites hiccups. */
+    static final Duration ABSENT = Duration.ofSeconds(10);
+
+    /** Chunks are shipped while they are written: so long after its end a backup is at both sites. */
+    static final Duration SHIPPED = Duration.ofMinutes(10);
+
+    /** A long first backup may hold up deletion for so long. */
+    static final Duration KEPT = Duration.ofDays(3);
+
+    private static final int MAX_SAID = 120;
+
+    private HealthChecks() {}
+
+    /**
+     * What became of a backup.
+     *
+     * @param job its id
+     * @param message whoever owns the client may have written it
+     */
+    record Run(String job, String state, String message) {
+        /** In one short line. What the client says is marked as such, so that it cannot pass for our advice. */
+        String words() {
+            String said = message.replaceAll("[\\s\"]+", " ").strip();
+            return said.isEmpty()
+                    ? state
+                    : state
+                            + ", \""
+                            + said.substring(0, Math.min(said.length(), MAX_SAID))
+                            + (said.length() > MAX_SAID ? "...\"" : "\"");
+        }
+    }
+
+    /** Something that is so, and that may need somebody. */
+    public sealed interface Fact {
+        /**
+         * A site that was active, and does not know yet whether it still is.
+         *
+         * @param others the nodes that would tell it
+         * @param isNew whether the cluster has never begun: then there is nothing to go on with alone
+         */
+        record UnconfirmedSite(Site site, List<String> others, boolean isNew) implements Fact {}
+
+        /**
+         * The active site, of which no node answers this one, of another site.
+         *
+         * @param sinceMicros when one did last
+         * @param automatic whether a takeover comes by itself, if a witness finds the same
+         */
+        record ActiveSilent(Site active, long sinceMicros, boolean automatic) implements Fact {}
+
+        /**
+         * Changes and data that are at the active site only.
+         *
+         * @param silent the other site, when none of its nodes answers
+         */
+        record AtRisk(
+                String replication,
+                long sinceMicros,
+                long changes,
+                int pieces,
+                long bytes,
+                boolean refusesWrites,
+                Optional<Site> silent)
+                implements Fact {}
+
+        /** A site that has to take over what the other one did without it. */
+        record Fenced(Site site, String epoch, Site active) implements Fact {}
+
+        /** A site that is being removed; {@code own}: that of the node which tells it. */
+        record Leaving(Site site, boolean own) implements Fact {}
+
+        /** A step that this node does not get done, in words. */
+        record Stuck(String node, String problem) implements Fact {}
+
+        /** A storage whose place another one has taken. */
+        record StorageLost(String storage, long sinceMicros, Site servedAt) implements Fact {}
+
+        /** What a returned site had changed, and nobody has signed. */
+        record Returned(Site site, int resources) implements Fact {}
+
+        /**
+         * A client of which more would be lost now than its policy allows, or will be.
+         *
+         * @param losesMicros what changed in so long would be lost
+         * @param takes how long its backups take
+         * @param tooSlow whether that is longer than the target
+         */
+        record Rpo(
+                String client,
+                String group,
+                Duration target,
+                long losesMicros,
+                Duration takes,
+                boolean tooSlow)
+                implements Fact {}
+
+        /**
+         * A client whose restore takes longer than its policy allows.
+         *
+         * @param takes how long
+         * @param atMicros when the restore began that has measured it
+         */
+        record Rto(String client, String group, Duration target, Duration takes, long atMicros)
+                implements Fact {}
+
+        /**
+         * A storage or a catalog in use that does not answer the leader.
+         *
+         * @param type {@code storage} or {@code catalog}
+         * @param endpoint where it is dialled
+         */
+        record Unanswered(String type, Endpoint endpoint, Site site, long sinceMicros)
+                implements Fact {}
+
+        /**
+         * Backups that have not reached the other site, though its nodes answer; the oldest of them ended then, and is that client's.
+         *
+         * @param awaited false when only those of revoked clients are left; until then these do not count, and hide no other
+         */
+        record NotShipped(int pieces, long endedMicros, String client, boolean awaited)
+                implements Fact {
+            public static Optional<NotShipped> of(ClusterState state) {
+                List<JobRecord> awaited = state.awaitedPieces();
+                List<JobRecord> behind = awaited.isEmpty() ? state.unprotectedPieces() : awaited;
+                return behind.stream()
+                        .min(Comparator.comparingLong(JobRecord::endedMicros))
+                        .map(oldest ->
+                                new NotShipped(
+                                        behind.size(),
+                                        oldest.endedMicros(),
+                                        oldest.row().orElseThrow().clientName(),
+                                        !awaited.isEmpty()));
+            }
+        }
+
+        /** A leader whose clock has jumped ahead, and how much longer expiry is suspended. */
+        record ClockJumped(String node, long pauseMicros) implements Fact {}
+
+        /** A store whose newest mark or sweep has failed, and why. */
+        record CollectionFailed(Endpoint storage, Site site, String why) implements Fact {}
+
+        /** A client whose newest good backup only a lost site is known to have. */
+        record Stranded(String client, long beganMicros) implements Fact {}
+
+        /** A client whose newest backup has no file at all. */
+        record Empty(String client, String job) implements Fact {}
+
+        /** A client on which the program after its newest backup has failed. */
+        record AfterFailed(String client, String job) implements Fact {}
+
+        /** Damage in the stores of a site, in words. */
+        record Damage(Site site, String what) implements Fact {}
+
+        /** A catalog row that could not be applied, in words. */
+        record SetAside(String what) implements Fact {}
+
+        /** A store whose copy of the record is not written. */
+        record RecordNotCopied(String node, String why) implements Fact {}
+
+        /** A node that cannot keep the audit log. */
+        record AuditNotKept(String node, String why) implements Fact {}
+
+        /**
+         * A node that did not answer when it was asked last.
+         *
+         * @param heardMicros when it did; 0 for never
+         */
+        record UnreachableNode(String node, Site site, long heardMicros) implements Fact {}
+
+        /** A disk below a node's folders; of a store's, also whether that refuses a client, and who has sent most to any store. */
+        record Disk(
+                String node,
+                HostHealthReport.Disk disk,
+                boolean refuses,
+                List<SpaceHealthChecks.HeavySender> senders)
+                implements Fact {}
+
+        /** The bucket of a node's store, if it has one, the devices that the store serves, and who has sent most to any store. */
+        record BucketState(
+                String node,
+                Optional<HostHealthReport.BucketState> bucket,
+                List<DeviceResource> devices,
+                List<SpaceHealthChecks.HeavySender> senders)
+                implements Fact {}
+
+        /** Chunks in the index of a node's store, and how many more clients may add before its memory is full. */
+        record Index(String node, long chunks, long free) implements Fact {}
+
+        /** By how many microseconds the clocks of the nodes are ahead of the clock of one of them. */
+        record Clocks(Map<String, Long> ahead) implements Fact {}
+
+        /** A console that is not as it was meant to be: it {@code runs} with the node's own certificate, or not at all. */
+        record Console(String node, boolean runs, String why) implements Fact {}
+
+        /** A flood at a port of a node, and the one client that has the address from which it comes. */
+        record Flooded(String node, Flood flood, Optional<String> client) implements Fact {}
+
+        /** A client at whose agent's address nobody has listened since then. */
+        record AgentSilent(String client, Endpoint address, long sinceMicros, boolean neverReached)
+                implements Fact {}
+
+        /** An alert that a node cannot send. */
+        record UnsentAlert(String node, HostHealthReport.UnsentAlert mute) implements Fact {}
+
+        /** A certificate that ends soon. */
+        record Certificate(HostHealthReport.ExpiringCertificate ending) implements Fact {}
+
+        /**
+         * A client that is backed up by schedule.
+         *
+         * @param goodMicros when its newest good backup began; 0 for never
+         * @param dueMicros when its schedule started it last, at least {@link #LATE} ago
+         * @param run what became of that start; empty when no job was made for it
+         * @param openMicros when a backup of it began that still goes on
+         */
+        record Backup(
+                String client,
+                long goodMicros,
+                long dueMicros,
+                Optional<Run> run,
+                Optional<Long> openMicros)
+                implements Fact {}
+
+        /** A client with backups that are dated in the future; the newest of them began then. */
+        record OfFuture(String client, long beganMicros) implements Fact {}
+
+        /**
+         * A client that its schedule would have backed up since, if the active site could reach it.
+         *
+         * @param goodMicros when its newest good backup began; 0 for never
+         */
+        record Suspended(String client, long goodMicros, Site active) implements Fact {}
+
+        /**
+         * A client whose newest backup is not good: it failed, or a source is missing in it.
+         *
+         * @param goodMicros when its newest good backup began; 0 for never
+         * @param beganMicros when the one that is not good did
+         */
+        record NotGood(String client, long goodMicros, long beganMicros, Run run) implements Fact {}
+
+        /**
+         * A client whose newest backup is good, but for what its agent could not read.
+         *
+         * @param count files and folders
+         * @param beganMicros when that backup did
+         * @param job its id
+         */
+        record LeftOut(String client, long count, long beganMicros, String job) implements Fact {}
+
+        /**
+         * What has expired at a storage and cannot be deleted there, because jobs that had begun before still go on.
+         *
+         * @param sinceMicros when it could have been
+         * @param clients whose jobs they are
+         */
+        record Undeletable(String storage, Site site, long sinceMicros, List<String> clients)
+                implements Fact {}
+
+        /** A request that waits for a second person; {@code what} goes on after "asks to". */
+        record PendingApproval(UUID request, String by, String what) implements Fact {}
+
+        /** Something of data owners, about the client, owner or portal of that name. */
+        record OfOwners(OwnerHealthChecks.Topic matter, String name, long micros) implements Fact {}
+
+        /** The last restore of a group, after which some device lacks its settings. */
+        record GroupIncomplete(GroupRestore job, long endedMicros) implements Fact {}
+
+        /** A method that cannot be brought to some agents of a site, and what came of asking each. */
+        record NotPushed(List<Check> checks) implements Fact {}
+
+        /** What only an attacker or a broken program does. */
+        record Alarm(
+                String subject,
+                boolean ofDevice,
+                String kind,
+                long count,
+                long lastMicros,
+                String message)
+                implements Fact {}
+    }
+
+    /** One line for each thing that needs somebody, in the order of the facts. */
+    public static List<Need> of(List<Fact> facts, long nowMicros) {
+        List<Need> needs = new ArrayList<>();
+        for (Fact fact : facts) {
+            switch (fact) {
+                case Fact.UnconfirmedSite f -> needs.add(waits(f));
+                case Fact.ActiveSilent f -> activeSilent(f, nowMicros).ifPresent(needs::add);
+                case Fact.Leaving f -> needs.add(leaving(f));
+                case Fact.AtRisk f -> needs.add(atRisk(f));
+                case Fact.Fenced f ->
+                        needs.add(
+                                new Need(
+                                        "fenced",
+                                        "site " + f.site().word(),
+                                        "Site "
+                                                + f.site().word()
+                                                + " was fenced by epoch "
+                                                + f.epoch()
+                                                + ": it takes no backups until it has reconciled"
+                                                + " with site "
+                                                + f.active().word(),
+                                        "holdfast reconcile"));
+                case Fact.Stuck f ->
+                        needs.add(
+                                new Need(
+                                        "stuck",
+                                        "node " + f.node(),
+                                        "Node " + f.node() + " does not get on: " + f.problem(),
+                                        "holdfast reconcile"));
+                case Fact.StorageLost f ->
+                        needs.add(
+                                new Need(
+                                        "storage-lost",
+                                        "storage " + f.storage(),
+                                        "Storage "
+                                                + f.storage()
+                                                + " is lost since "
+                                                + time(f.sinceMicros())
+                                                + ": its jobs use the store of site "
+                                                + f.servedAt().word()
+                                                + "; when it is healed, bring it back",
+                                        "holdfast storage failback " + f.storage()));
+                case Fact.Returned f ->
+                        needs.add(
+                                new Need(
+                                        "returned",
+                                        "site " + f.site().word(),
+                                        "Site "
+                                                + f.site().word()
+                                                + " returned with "
+                                                + f.resources()
+                                                + " changed resources; the way home waits until"
+                                                + " somebody has looked at them (holdfast"
+                                                + " reconcile) and signs",
+                                        "holdfast reconcile sign"));
+                case Fact.Damage f ->
+                        needs.add(
+                                new Need(
+                                        "damage",
+                                        "store of site " + f.site().word(),
+                                        "Store of site " + f.site().word() + ": " + f.what(),
+                                        "holdfast verify"));
+                case Fact.SetAside f ->
+                        needs.add(
+                                new Need(
+                                        "row-set-aside",
+                                        "catalog",
+                                        f.what(),
+                                        "holdfast storage list"));
+                case Fact.RecordNotCopied f -> needs.add(StateHealthChecks.notCopied(f));
+                case Fact.AuditNotKept f -> needs.add(StateHealthChecks.auditNotKept(f));
+                case Fact.UnreachableNode f -> silent(f, nowMicros).ifPresent(needs::add);
+                case Fact.Unanswered f -> unanswered(f, nowMicros).ifPresent(needs::add);
+                case Fact.NotShipped f -> notShipped(f, nowMicros).ifPresent(needs::add);
+                case Fact.CollectionFailed f -> needs.add(collectionFailed(f));
+                case Fact.Stranded f -> needs.add(ClientHealthChecks.stranded(f));
+                case Fact.Empty f -> needs.add(ClientHealthChecks.empty(f));
+                case Fact.AfterFailed f -> needs.add(ClientHealthChecks.afterFailed(f));
+                case Fact.Disk f -> SpaceHealthChecks.disk(f, nowMicros).ifPresent(needs::add);
+                case Fact.UnsentAlert f -> needs.add(mute(f));
+                case Fact.BucketState f -> needs.addAll(BucketHealthChecks.of(f, nowMicros));
+                case Fact.Index f -> index(f).ifPresent(needs::add);
+                case Fact.ClockJumped f -> needs.add(NodeHealthChecks.clockJumped(f));
+                case Fact.Clocks f -> needs.addAll(NodeHealthChecks.clocks(f));
+                case Fact.Flooded f -> needs.add(NodeHealthChecks.flooded(f));
+                case Fact.Console f -> needs.add(NodeHealthChecks.console(f));
+                case Fact.AgentSilent f ->
+                        ClientHealthChecks.silent(f, nowMicros).ifPresent(needs::add);
+                case Fact.Certificate f -> needs.add(certificate(f.ending(), nowMicros));
+                case Fact.Backup f -> ClientHealthChecks.backup(f).ifPresent(needs::add);
+                case Fact.OfFuture f -> needs.add(ClientHealthChecks.ofFuture(f));
+                case Fact.Suspended f -> needs.add(ClientHealthChecks.suspended(f));
+                case Fact.NotGood f -> needs.add(ClientHealthChecks.notGood(f));
+                case Fact.LeftOut f -> needs.add(ClientHealthChecks.leftOut(f));
+                case Fact.Rpo f -> needs.add(ClientHealthChecks.rpo(f));
+                case Fact.Rto f -> needs.add(ClientHealthChecks.rto(f));
+                case Fact.PendingApproval f -> needs.add(AccessHealthChecks.asked(f));
+                case Fact.OfOwners f -> needs.add(OwnerHealthChecks.of(f, nowMicros));
+                case Fact.Undeletable f -> kept(f, nowMicros).ifPresent(needs::add);
+                case Fact.GroupIncomplete f -> needs.add(GroupRestoreHealthChecks.incomplete(f));
+                case Fact.NotPushed f -> needs.add(MethodHealthChecks.notPushed(f));
+                case Fact.Alarm f -> AlarmHealthChecks.of(f, nowMicros).ifPresent(needs::add);
+            }
+        }
+        return List.copyOf(needs);
+    }
+
+    private static Need waits(Fact.UnconfirmedSite f) {
+        String site = f.site().word();
+        if (f.isNew()) {
+            return new Need(
+                    "waits",
+                    "site " + site,
+                    "Site "
+                            + site
+                            + " takes no writes yet: a new cluster begins when both sites have"
+                            + " started, and this one waits for "
+                            + String.join(" or ", f.others())
+                            + "; start it there",
+                    NodeStartHint.command(f.others().getFirst()));
+        }
+        return new Need(
+                "waits",
+                "site " + site,
+                "Site "
+                        + site
+                        + " takes no writes yet: it waits to hear from "
+                        + String.join(" or ", f.others())
+                        + " that the other site has not taken over. Start one of them; only when"
+                        + " that site is lost, go on alone",
+                "holdfast failover --site " + site);
+    }
+
+    private static Optional<Need> activeSilent(Fact.ActiveSilent f, long nowMicros) {
+        if (nowMicros - f.sinceMicros() < micros(ABSENT)) {
+            return Optional.empty();
+        }
+        String site = f.active().word();
+        return Optional.of(
+                new Need(
+                        "active-silent",
+                        "site " + site,
+                        "Site "
+                                + site
+                                + ", which is active, does not answer since "
+                                + time(f.sinceMicros())
+                                + ": what it has done since is not known here, and perhaps nobody"
+                                + " is backed up. Start it again; if it is lost, take over"
+                                + (f.automatic()
+                                        ? " (which happens by itself as soon as the witness finds"
+                                                + " the same)"
+                                        : ""),
+                        "holdfast failover"));
+    }
+
+    private static Need leaving(Fact.Leaving f) {
+        String site = f.site().word();
+        return new Need(
+                "site-leaves",
+                "site " + site,
+                "Site "
+                        + site
+                        + " is being removed"
+                        + (f.own()
+                                ? ", or has been: this node does not know how the cluster stands"
+                                : ""),
+                "holdfast site remove " + site);
+    }
+
+    private static Need atRisk(Fact.AtRisk f) {
+        return new Need(
+                "rpo-at-risk",
+                "replication",
+                "RPO AT RISK since "
+                        + time(f.sinceMicros())
+                        + ": replication is "
+                        + f.replication()
+                        + ", "
+                        + f.changes()
+                        + (f.changes() == 1 ? " change and " : " changes and ")
+                        + f.pieces()
+                        + (f.pieces() == 1 ? " data piece with " : " data pieces with ")
+                        + Sizes.of(f.bytes())
+                        + " are at one site only"
+                        + (f.refusesWrites() ? "; ack policy protection: writes are refused" : "")
+                        + f.silent()
+                                .map(s -> "; no node of site " + s.word() + " answers")
+                                .orElse(""),
+                f.refusesWrites()
+                        ? "holdfast ack-policy availability"
+                        : f.silent().isPresent()
+                                ? NodeStartHint.command(ClusterPlan.nodeId(f.silent().get(), 1))
+                                : "holdfast storage list");
+    }
+
+    private static Optional<Need> silent(Fact.UnreachableNode f, long nowMicros) {
+        if (nowMicros - f.heardMicros() < micros(SILENT)) {
+            return Optional.empty();
+        }
+        return Optional.of(
+                new Need(
+                        "no-answer",
+                        "node " + f.node(),
+                        "Node "
+                                + f.node()
+                                + " of site "
+                                + f.site().word()
+                                + (f.heardMicros() == 0
+                                        ? " has not answered yet"
+                                        : " does not answer since " + time(f.heardMicros()))
+                                + "; start it there",
+                        NodeStartHint.command(f.node())));
+    }
+
+    private static Optional<Need> unanswered(Fact.Unanswered f, long nowMicros) {
+        if (nowMicros - f.sinceMicros() < micros(ABSENT)) {
+            return Optional.empty();
+        }
+        String subject = f.type() + " " + f.endpoint();
+        return Optional.of(
+                new Need(
+                        "unreachable",
+                        subject,
+                        "The %s of site %s does not answer since %s: no backup gets there."
+                                        .formatted(subject, f.site().word(), time(f.sinceMicros()))
+                                + " Check its address, and that no firewall closes its port",
+                        f.site() == Site.DR
+                                ? "holdfast replication list"
+                                : f.type().equals("catalog")
+                                        ? "holdfast catalog list"
+                                        : "holdfast device list"));
+    }
+
+    private static Optional<Need> notShipped(Fact.NotShipped f, long nowMicros) {
+        if (nowMicros - f.endedMicros() < micros(SHIPPED)) {
+            return Optional.empty();
+        }
+        return Optional.of(
+                new Need(
+                        "not-shipped",
+                        "replication",
+                        "RPO AT RISK since "
+                                + time(f.endedMicros())
+                                + ": "
+                                + f.pieces()
+                                + (f.pieces() == 1 ? " backup has" : " backups have")
+                                + " not reached the other site, though its nodes answer; the oldest is of client "
+                                + f.client()
+                                + (f.awaited()
+                                        ? ". If that is stolen, revoke it: nothing waits for it then"
+                                        : ", which was revoked: nothing waits for them. Expire them to give them up; those that are not listed: holdfast expire --client "
+                                                + f.client()),
+                        "holdfast storage list"));
+    }
+
+    private static Need collectionFailed(Fact.CollectionFailed f) {
+        String store = f.storage() + " at site " + f.site().word();
+        return new Need(
+                "deletion-fails",
+                "storage " + store,
+                "Storage " + store + " cannot delete what has expired: " + f.why(),
+                "holdfast gc status");
+    }
+
+    private static Need mute(Fact.UnsentAlert f) {
+        String alert = f.mute().alert();
+        return new Need(
+                "alert-fails",
+                "alert " + alert + " at node " + f.node(),
+                "Node " + f.node() + " cannot send alert " + alert + ": " + f.mute().why(),
+                "holdfast alert test " + alert);
+    }
+
+    private static Optional<Need> index(Fact.Index f) {
+        if (f.free() > (f.chunks() + f.free()) / 10) {
+            return Optional.empty();
+        }
+        return Optional.of(
+                new Need(
+                        "index",
+                        "node " + f.node(),
+                        "The store of node "
+                                + f.node()
+                                + " has "
+                                + f.chunks()
+                                + " chunks, and memory for "
+                                + f.free()
+                                + " more; then clients are refused. Give its server more (-Xmx in"
+                                + " HOLDFAST_JAVA_OPTS), and start it again. See who sent them",
+                        "holdfast jobs"));
+    }
+
+    private static Need certificate(HostHealthReport.ExpiringCertificate ending, long nowMicros) {
+        boolean ofAgent = ending.identity().startsWith("agent/");
+        return new Need(
+                "certificate",
+                ending.identity(),
+                "The certificate of "
+                        + ending.name()
+                        + (ending.untilMicros() <= nowMicros ? " has ended at " : " ends at ")
+                        + time(ending.untilMicros())
+                        + (ofAgent
+                                ? ": "
+                                        + (ending.problem().isEmpty()
+                                                ? "renewal is late"
+                                                : ending.problem())
+                                : ""),
+                ofAgent ? "holdfast certificates" : "holdfast certificates renew");
+    }
+
+    private static Optional<Need> kept(Fact.Undeletable f, long nowMicros) {
+        if (nowMicros - f.sinceMicros() < micros(KEPT)) {
+            return Optional.empty();
+        }
+        return Optional.of(
+                new Need(
+                        "deletion-waits",
+                        "storage " + f.storage(),
+                        "Storage "
+                                + f.storage()
+                                + " at site "
+                                + f.site().word()
+                                + " has deleted nothing since "
+                                + time(f.sinceMicros())
+                                + ": it waits for jobs that began before"
+                                + (f.clients().isEmpty()
+                                        ? ""
+                                        : ", of client " + String.join(", ", f.clients()))
+                                + ". Cancel what does not get on",
+                        "holdfast jobs"));
+    }
+
+    static long micros(Duration duration) {
+        return TimeUnit.MICROSECONDS.convert(duration);
+    }
+
+    /** To the second, UTC. */
+    static String time(long micros) {
+        return Instant.EPOCH
+                .plus(micros, ChronoUnit.MICROS)
+                .truncatedTo(ChronoUnit.SECONDS)
+                .toString();
+    }
+
+    static String span(long micros) {
+        Duration d = Duration.ofSeconds(Math.round(micros / 1e6));
+        return d.toDays() > 1
+                ? d.toDays() + " days"
+                : d.toHours() > 1 ? d.toHours() + " hours" : d.toSeconds() + " seconds";
+    }
+}

@@ -1,0 +1,436 @@
+package io.holdfast.node.alerts;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.holdfast.node.api.ApiException;
+import io.holdfast.node.api.StatusView.Need;
+import io.holdfast.node.resourcefile.ResourceKind;
+import io.holdfast.node.state.TestCluster;
+import io.holdfast.node.view.HealthChecks;
+import io.holdfast.replication.state.ClusterState;
+import io.holdfast.replication.state.JobRecord;
+import io.holdfast.replication.state.JobState;
+import io.holdfast.replication.state.SentAlerts;
+import io.holdfast.replication.state.StateCommand;
+import io.holdfast.standard.Epoch;
+import io.holdfast.standard.Resource;
+import io.holdfast.standard.Site;
+import io.holdfast.transport.auth.CertificateAuthority;
+import java.io.IOException;
+import java.io.InputStream;
+import java.net.InetAddress;
+import java.nio.charset.StandardCharsets;
+import java.nio.file.Path;
+import java.security.SecureRandom;
+import java.time.Duration;
+import java.time.Instant;
+import java.time.temporal.ChronoUnit;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+import java.util.UUID;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.CopyOnWriteArrayList;
+import java.util.stream.IntStream;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+import org.subethamail.smtp.DropConnectionException;
+import org.subethamail.smtp.helper.SimpleMessageListener;
+import org.subethamail.smtp.internal.command.ReceiptCommand;
+import org.subethamail.smtp.internal.server.BaseCommand;
+import org.subethamail.smtp.server.SMTPServer;
+import org.subethamail.smtp.server.Session;
+
+/** Who is told what and when, with the real record and a clock that is turned by hand. */
+class AlertDispatcherTest {
+    private static final String SPAM = "XJS*C4JDBQADN1";
+    private static final Need DISK = need("disk", "node d1");
+    private static final Need FAILED = need("failed-backup", "client crit");
+
+    @TempDir Path folder;
+    private TestCluster cluster = TestCluster.create().put(alert("ops", Map.of()));
+    private final List<AlertMessage> sent = new ArrayList<>();
+    private final Map<String, AlertDispatcher> tellers = new HashMap<>();
+    private final Set<String> broken = new HashSet<>();
+    private AlertTransport transport = new Kept();
+    private int attempts;
+    private boolean writable = true;
+    private Duration now = Duration.ZERO;
+    private String node = "l1";
+    private HealthSnapshot.Leader leader = HealthSnapshot.Leader.SELF;
+    private Set<String> silent = Set.of();
+    private Map<String, Set<String>> peers = Map.of();
+
+    private static Need need(String kind, String subject) {
+        return new Need(kind, subject, subject + " has " + kind, "holdfast status");
+    }
+
+    private static Resource alert(String name, Map<String, String> more) {
+        Map<String, String> words = new HashMap<>(more);
+        words.put("via", "webhook");
+        return ResourceKind.ALERT.resource(
+                new UUID(7, name.hashCode()), name, words, "", Optional.empty());
+    }
+
+    private final class Kept implements AlertTransport {
+        @Override
+        public void check(Resource alert) {}
+
+        @Override
+        public Delivery send(Resource alert, AlertMessage message) throws IOException {
+            if (broken.contains(alert.name()) || message.json().print().contains(SPAM)) {
+                attempts++;
+                throw new IOException("it is down");
+            }
+            sent.add(message);
+            return Delivery.COMPLETE;
+        }
+    }
+
+    private void write(StateCommand command) {
+        if (!writable || leader != HealthSnapshot.Leader.SELF) {
+            throw new ApiException(ApiException.Kind.UNAVAILABLE, "no leader", "");
+        }
+        cluster.apply(command);
+    }
+
+    private AlertDispatcher teller() {
+        return tellers.computeIfAbsent(
+                node,
+                id ->
+                        new AlertDispatcher(
+                                id,
+                                folder.resolve(id),
+                                transport,
+                                this::write,
+                                Runnable::run,
+                                () -> Instant.EPOCH.plus(cluster.now(), ChronoUnit.MICROS)));
+    }
+
+    /** The subjects of what is sent in so many minutes in which these needs stand. */
+    private List<String> during(int minutes, Need... needs) {
+        int before = sent.size();
+        for (int i = 0; i < 2 * minutes; i++) {
+            teller().round(
+                            cluster.state(),
+                            () ->
+                                    new HealthSnapshot(
+                                            cluster.state(), List.of(needs), leader, silent, peers),
+                            now);
+            now = now.plusSeconds(30);
+            cluster.pass(Duration.ofSeconds(30));
+        }
+        return sent.stream()
+                .skip(before)
+                .map(l -> l.subject().replace("[Holdfast acme] ", ""))
+                .toList();
+    }
+
+    private static Need[] missed(int clients) {
+        return IntStream.range(0, clients)
+                .mapToObj(i -> need("missed-backup", "client c" + i))
+                .toArray(Need[]::new);
+    }
+
+    @Test
+    void fortyAreOneMessageAndThenAllIsWell() {
+        assertThat(during(1, missed(3))).isEmpty();
+        assertThat(during(60, missed(40)))
+                .containsExactly("CRITICAL missed-backup: client c0, and 39 more");
+        assertThat(sent.getLast().lines()).filteredOn(l -> l.startsWith("CRITICAL")).hasSize(40);
+        assertThat(during(5, missed(39))).containsExactly("OVER missed-backup: client c39");
+        assertThat(during(5)).containsExactly("All is well again");
+        ClusterState rested = cluster.state();
+        assertThat(during(60)).isEmpty();
+        assertThat(cluster.state()).isSameAs(rested);
+    }
+
+    private static Need failed(String client, String said) {
+        return new Need(
+                "failed-backup",
+                "client " + client,
+                "Client "
+                        + client
+                        + " has no good backup: the one of today FAILED, \""
+                        + said
+                        + "\"",
+                "holdfast jobs 1");
+    }
+
+    /** A filter may also drop a message without saying so. */
+    @Test
+    void aThiefsWordsStandInNoMessageAboutOthersOrOfHisAlarm() {
+        Need alarm =
+                HealthChecks.of(
+                                List.of(
+                                        new HealthChecks.Fact.Alarm(
+                                                "client evil",
+                                                false,
+                                                "ticket",
+                                                1,
+                                                0,
+                                                SPAM + ": " + SPAM)),
+                                0)
+                        .getFirst();
+
+        assertThat(during(5, alarm)).hasSize(1);
+        assertThat(sent.getLast().text()).contains("ALARM client evil: ticket, 1 time");
+        assertThat(during(5, alarm, failed("evil", SPAM), DISK)).hasSize(1);
+        assertThat(sent.getLast().text())
+                .contains(
+                        "Client evil has no good backup. Next: holdfast jobs 1",
+                        "node d1 has disk");
+        assertThat(attempts).isZero();
+    }
+
+    @Test
+    void aMessageOfOneBackupSaysWhyUnlessItIsRefused() {
+        Need honest = failed("crit", "no such folder");
+        during(5, honest);
+        assertThat(sent.getLast().text()).contains("no such folder");
+
+        assertThat(during(5, honest, failed("evil", SPAM)))
+                .containsExactly("CRITICAL failed-backup: client evil");
+    }
+
+    @Test
+    void tenThousandAreOneShortMessage() {
+        assertThat(during(3, missed(10_000))).hasSize(1);
+        assertThat(sent.getLast().text()).contains("And more: 9940 missed-backup");
+        assertThat(cluster.reread().state().alertBook(alert("ops", Map.of()).id()).open())
+                .hasSize(10_000);
+    }
+
+    @Test
+    void withoutAnAlertNothingIsLookedAtOrKept() {
+        during(5, FAILED);
+        UUID id = alert("ops", Map.of()).id();
+        cluster.delete(id);
+        teller().round(
+                        cluster.state(),
+                        () -> {
+                            throw new AssertionError("looked");
+                        },
+                        now);
+        assertThat(cluster.state().alertBook(id)).isEqualTo(SentAlerts.EMPTY);
+    }
+
+    @Test
+    void theOtherSiteTellsOfTheLossAndTheFailoverAndRepeatsNothing() {
+        assertThat(during(5, FAILED)).hasSize(1);
+        node = "d1";
+        leader = HealthSnapshot.Leader.OTHER;
+        assertThat(during(5, FAILED, DISK)).isEmpty();
+        leader = HealthSnapshot.Leader.NONE;
+        assertThat(during(5, FAILED, need("active-silent", "site local")))
+                .containsExactly("CRITICAL no-leader: cluster");
+        assertThat(sent.getLast().text()).contains("site local has active-silent");
+        tellers.clear();
+        assertThat(during(5, FAILED)).as("after a restart").isEmpty();
+        cluster = cluster.failover(new Epoch(2, Site.DR));
+        leader = HealthSnapshot.Leader.SELF;
+        assertThat(during(30, FAILED)).containsExactly("CRITICAL failover: epoch 2.dr");
+        assertThat(sent.getLast().text()).contains("by ada", "OVER no-leader");
+        cluster.put(alert("later", Map.of()));
+        assertThat(during(5)).containsExactly("All is well again");
+        cluster.switchover(new Epoch(3, Site.LOCAL));
+        assertThat(during(5)).hasSize(2).containsOnly("WARNING switchover: epoch 3.local");
+    }
+
+    @Test
+    void ofThoseThatAreLeftTheFirstThatCanTells() {
+        node = "d2";
+        leader = HealthSnapshot.Leader.NONE;
+        peers = Map.of("d1", Set.of(), "d3", Set.of());
+        assertThat(during(5)).isEmpty();
+        peers = Map.of("d1", Set.of("ops"), "d3", Set.of());
+        assertThat(during(5)).hasSize(1);
+        leader = HealthSnapshot.Leader.OTHER;
+        assertThat(during(5)).containsExactly("OVER no-leader: cluster");
+    }
+
+    @Test
+    void whatCouldNotBeNotedIsRepeatedByAnotherNodeAloneAndWithTheSameId() {
+        writable = false;
+        assertThat(during(30, FAILED)).hasSize(1);
+        node = "l2";
+        during(5, FAILED);
+        assertThat(sent).extracting(AlertMessage::id).hasSize(2).containsOnly(sent.getFirst().id());
+        writable = true;
+        assertThat(during(5, FAILED)).isEmpty();
+        node = "l3";
+        assertThat(during(5, FAILED)).isEmpty();
+    }
+
+    @Test
+    void whatIsOutOfSightIsNotOver() {
+        during(5, DISK, FAILED);
+        silent = Set.of("d1");
+        JobRecord again = cluster.backup(TestCluster.CRIT, 1);
+        assertThat(during(30)).isEmpty();
+        cluster.complete(again);
+        assertThat(during(5)).containsExactly("OVER failed-backup: client crit");
+        silent = Set.of();
+        assertThat(during(5)).containsExactly("All is well again");
+    }
+
+    @Test
+    void aWarnedBackupIsTold() {
+        cluster.end(
+                cluster.backup(TestCluster.CRIT, 1),
+                JobState.COMPLETE_WITH_WARNINGS,
+                "changed while read");
+        assertThat(during(5)).containsExactly("WARNING warned-backup: client crit");
+    }
+
+    @Test
+    void routesGoBySeverityOwnerAndGroup() {
+        cluster.set(TestCluster.NONCRIT, Map.of("owner", "bob"))
+                .put(alert("pager", Map.of("severity", "critical")))
+                .put(alert("bob", Map.of("owner", "bob")))
+                .put(alert("daily", Map.of("group", "daily")));
+        Need[] needs = {DISK, FAILED, need("rto", "client noncrit")};
+        during(5, needs);
+        assertThat(sent)
+                .extracting(l -> l.alert() + l.news().stream().map(AlertLine::kind).toList())
+                .containsExactly(
+                        "bob[rto]",
+                        "daily[failed-backup, rto]",
+                        "ops[failed-backup, disk, rto]",
+                        "pager[failed-backup]");
+        cluster.put(alert("ops", Map.of("severity", "critical")));
+        assertThat(during(5, needs)).as("a narrower route mends nothing").isEmpty();
+    }
+
+    @Test
+    void aChannelThatFailsIsNamedTriedAgainAndHoldsUpNoOther() {
+        cluster.put(alert("other", Map.of()));
+        broken.add("ops");
+        assertThat(during(60, FAILED)).hasSize(1);
+        assertThat(attempts).isBetween(10, 20);
+        Need fails =
+                HealthChecks.of(
+                                List.of(
+                                        new HealthChecks.Fact.UnsentAlert(
+                                                "l1", teller().mute().getFirst())),
+                                0)
+                        .getFirst();
+        assertThat(fails.line())
+                .isEqualTo(
+                        "Node l1 cannot send alert ops: it is down. Next: holdfast alert test ops");
+        broken.clear();
+        assertThat(during(7, FAILED, fails))
+                .containsExactlyInAnyOrder(
+                        "CRITICAL failed-backup: client crit",
+                        "WARNING alert-fails: alert ops at node l1");
+        assertThat(teller().mute()).isEmpty();
+    }
+
+    @Test
+    void aClientThatFailsByTurnsInEverNewWordsIsToldThreeTimes() {
+        for (int i = 0; i < 50; i++) {
+            during(5, new Need(FAILED.kind(), FAILED.subject(), "words " + i, ""));
+            during(5);
+        }
+        assertThat(sent)
+                .extracting(AlertMessage::severity)
+                .containsExactly("critical", "over", "critical");
+        assertThat(during(125)).containsExactly("All is well again");
+    }
+
+    @Test
+    void aFloodIsSlowedAndDelaysNothingUrgent() {
+        for (int i = 0; i < 62; i++) {
+            during(1, need("alarm", "stranger " + i));
+        }
+        assertThat(sent).hasSize(AlertRateLimiter.BURST + 6);
+        assertThat(during(2, need("damage", "store of site dr"))).hasSize(1);
+    }
+
+    @Test
+    void aGreylistedRecipientGetsTheSameMessagesLaterAndInOrder() throws Exception {
+        Set<String> greylisted = ConcurrentHashMap.newKeySet();
+        Map<String, List<String>> messageIds = new ConcurrentHashMap<>();
+        SimpleMessageListener inbox =
+                new SimpleMessageListener() {
+                    @Override
+                    public boolean accept(String from, String to) {
+                        return !to.startsWith("gone");
+                    }
+
+                    @Override
+                    public void deliver(String from, String to, InputStream mail)
+                            throws IOException {
+                        new String(mail.readAllBytes(), StandardCharsets.UTF_8)
+                                .lines()
+                                .filter(line -> line.startsWith("Message-ID:"))
+                                .forEach(
+                                        messageIds.computeIfAbsent(
+                                                        to, _ -> new CopyOnWriteArrayList<>())
+                                                ::add);
+                    }
+                };
+        SMTPServer server =
+                SMTPServer.port(0)
+                        .bindAddress(InetAddress.getLoopbackAddress())
+                        .hostName("mail")
+                        .insertReceivedHeaders(false)
+                        .simpleMessageListener(inbox)
+                        .build();
+        server.getCommandHandler()
+                .addCommand(
+                        new BaseCommand("RCPT", "Greylists.") {
+                            @Override
+                            public void execute(String line, Session session)
+                                    throws IOException, DropConnectionException {
+                                if (greylisted.stream().anyMatch(line::contains)) {
+                                    session.sendResponse("450 4.2.0 Greylisted");
+                                } else {
+                                    new ReceiptCommand().execute(line, session);
+                                }
+                            }
+                        });
+        server.start();
+        try {
+            Map<String, String> mail =
+                    Map.of(
+                            "via",
+                            "mail",
+                            "to",
+                            "a@x\nb@x\ngone@x",
+                            "from",
+                            "backup@x",
+                            "tls",
+                            "none",
+                            "smtp",
+                            "127.0.0.1:" + server.getPortAllocated());
+            cluster =
+                    TestCluster.create()
+                            .put(
+                                    ResourceKind.ALERT.resource(
+                                            new UUID(7, 7), "ops", mail, "", Optional.empty()));
+            transport =
+                    new AlertChannels(
+                            "l1",
+                            folder,
+                            CertificateAuthority.generateKeyPair(new SecureRandom()).getPrivate(),
+                            Duration.ofMinutes(2));
+            greylisted.add("b@x");
+            during(4, DISK);
+            String status = teller().mute().getFirst().why();
+            during(2);
+            assertThat(messageIds).containsOnlyKeys("a@x");
+            greylisted.clear();
+            during(10);
+            assertThat(messageIds.get("b@x")).hasSize(2).isEqualTo(messageIds.get("a@x"));
+            assertThat(status).contains("refuses gone@x;", "defers b@x");
+            assertThat(teller().mute().getFirst().why()).contains("gone@x").doesNotContain("b@x");
+        } finally {
+            server.stop();
+        }
+    }
+}

@@ -1,0 +1,57 @@
+package io.holdfast.node.state;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.holdfast.replication.state.ClusterState;
+import java.time.Duration;
+import java.util.List;
+import java.util.UUID;
+import java.util.concurrent.FutureTask;
+import java.util.concurrent.atomic.AtomicLong;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
+
+@Timeout(60)
+class IdleBackoffTest {
+    private static final Duration NEVER = Duration.ofDays(1);
+
+    private final AtomicLong nanos = new AtomicLong();
+    private final IdleBackoff backoff = new IdleBackoff(nanos::get);
+
+    @Test
+    void aNodeThatWasJustStirredTakesTheShortPause() throws Exception {
+        nanos.set(IdleBackoff.SETTLES.toNanos() - 1);
+        assertThat(backoff.isCalm()).isFalse();
+        backoff.rest(Duration.ofMillis(1), NEVER);
+    }
+
+    @Test
+    void theRestOfACalmNodeEndsByItself() throws Exception {
+        nanos.set(IdleBackoff.SETTLES.toNanos());
+        backoff.rest(NEVER, Duration.ofMillis(1));
+        assertThat(backoff.isCalm()).isTrue();
+    }
+
+    @Test
+    void anEntryOfTheLogWakesEveryLoop() throws Exception {
+        nanos.set(IdleBackoff.SETTLES.toNanos());
+        List<FutureTask<Boolean>> loops = List.of(resting(), resting());
+        backoff.applied(UUID.randomUUID(), 1, 1, ClusterState.empty());
+        for (FutureTask<Boolean> loop : loops) {
+            assertThat(loop.get()).as("calm when it woke").isFalse();
+        }
+    }
+
+    private FutureTask<Boolean> resting() throws InterruptedException {
+        FutureTask<Boolean> loop =
+                new FutureTask<>(() -> {
+                    backoff.rest(NEVER, NEVER);
+                    return backoff.isCalm();
+                });
+        Thread thread = Thread.ofPlatform().daemon().start(loop);
+        while (thread.getState() != Thread.State.TIMED_WAITING) {
+            Thread.sleep(1);
+        }
+        return loop;
+    }
+}

@@ -1,0 +1,41 @@
+package io.holdfast.node.state;
+
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import io.holdfast.node.init.DomainMoveFields;
+import io.holdfast.replication.state.StateCommand;
+import io.holdfast.standard.Resource;
+import java.util.Map;
+import org.junit.jupiter.api.Test;
+
+class MixedVersionGuardTest {
+    private final MixedVersionGuard mixed =
+            new MixedVersionGuard(() -> Map.of("d1", "0.3", "d2", "0.2.0"));
+    private final MixedVersionGuard upgraded =
+            new MixedVersionGuard(() -> Map.of("d1", "0.3", "d2", "0.10"));
+
+    private static StateCommand put(Resource resource) {
+        return new StateCommand.PutResource(resource, StateCommand.ANY_VERSION);
+    }
+
+    @Test
+    void aMoveToAnotherDedupDomainWaitsForTheLastNode() {
+        Resource client =
+                TestCluster.create().state().resource(TestCluster.CRIT).orElseThrow().resource();
+        mixed.requireKnown(put(client));
+        StateCommand moved = put(client.withOptional(DomainMoveFields.MOVE, "AA=="));
+        // Without Raft: the command must not get so far.
+        ClusterLog log =
+                new ClusterLog(
+                        null,
+                        TestCluster.LOCAL_LINEAGE,
+                        () -> TestCluster.FIRST,
+                        _ -> {},
+                        (_, _, _) -> {});
+        log.heed(mixed);
+        assertThatThrownBy(() -> log.submit(moved))
+                .hasMessageContaining(
+                        "client 'crit': it needs 0.3 on every node, and node d2 runs 0.2");
+        upgraded.requireKnown(moved);
+    }
+}

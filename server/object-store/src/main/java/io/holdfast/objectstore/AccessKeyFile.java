@@ -1,0 +1,119 @@
+package io.holdfast.objectstore;
+
+import de.siegmar.fastcsv.reader.CsvParseException;
+import de.siegmar.fastcsv.reader.CsvReader;
+import io.holdfast.standard.Letters;
+import io.holdfast.standard.TextFiles;
+import java.io.IOException;
+import java.io.InputStream;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.List;
+import java.util.regex.MatchResult;
+import java.util.regex.Pattern;
+import org.jspecify.annotations.Nullable;
+import software.amazon.awssdk.auth.credentials.AwsBasicCredentials;
+import software.amazon.awssdk.auth.credentials.AwsCredentials;
+import software.amazon.awssdk.auth.credentials.AwsCredentialsProvider;
+import software.amazon.awssdk.auth.credentials.AwsSessionCredentials;
+
+/**
+ * The access key in a file, as {@code ~/.aws/credentials}, a shell script or a console's download has it.
+ * The file is read for every request, so a new key
+ * counts at once. The SDK's own reader is not used: it keeps a key that was refused, and it runs programs that the
+ * file names.
+ */
+record AccessKeyFile(Path file) implements AwsCredentialsProvider {
+    private static final int MAX_BYTES = 16 << 10;
+    private static final String QUOTED = "\"[^\"\\s]*\"|'[^'\\s]*'|[“‘]\\S*[”’]";
+    private static final Pattern LINE =
+            Pattern.compile(
+                    "(?im)^\\h*+(?:export\\h+|set\\h+|\\$env:)?([a-z][a-z_ ]*+)\\h*[=:]\\h*+(?:("
+                            + QUOTED
+                            + ");?|([!-~]+))(?:\\h+[#;].*|\\h*)$");
+    private static final Pattern JSON_FIELD =
+            Pattern.compile("\"(\\w+)\"\\s*:\\s*\"([^\"\\\\]*)\"");
+
+    /** @param name its letters alone, in lower case */
+    private record Field(String name, String value) {
+        Field {
+            name = Letters.lower(name).replaceAll("[^a-z]", "");
+        }
+    }
+
+    /** The file gives no key. The message quotes nothing of it. */
+    static final class Unreadable extends RuntimeException {
+        private Unreadable(Path file, String why) {
+            super("the access key cannot be read from " + file + ": " + why);
+        }
+    }
+
+    @Override
+    public AwsCredentials resolveCredentials() {
+        List<Field> fields;
+        try (InputStream in = Files.newInputStream(file)) {
+            fields = fields(TextFiles.decode(in.readNBytes(MAX_BYTES)).strip());
+        } catch (IOException e) {
+            throw new Unreadable(file, S3ErrorMessages.of(e));
+        }
+        // Other tools' names count only in a file without those of AWS.
+        boolean aws = value(fields, "awsaccesskeyid") != null;
+        String id = value(fields, aws ? "awsaccesskeyid" : "accesskeyid|accesskey|keyid");
+        String secret = value(fields, aws ? "awssecretaccesskey" : "secretaccesskey|secretkey");
+        String token = value(fields, aws ? "awssessiontoken" : "sessiontoken");
+        if (id == null || secret == null) {
+            throw new Unreadable(
+                    file,
+                    "it needs the lines 'aws_access_key_id = ID' and 'aws_secret_access_key ="
+                            + " SECRET'");
+        }
+        return token == null
+                ? AwsBasicCredentials.create(id, secret)
+                : AwsSessionCredentials.create(id, secret, token);
+    }
+
+    private @Nullable String value(List<Field> fields, String names) {
+        List<String> values =
+                fields.stream()
+                        .filter(field -> field.name().matches(names))
+                        .map(Field::value)
+                        .filter(value -> value.matches("[!-~]+"))
+                        .toList();
+        if (values.size() > 1) {
+            throw new Unreadable(file, "it has several keys; keep one in it");
+        }
+        return values.isEmpty() ? null : values.getFirst();
+    }
+
+    private static List<Field> fields(String text) throws IOException {
+        if (text.startsWith("{")) {
+            return JSON_FIELD
+                    .matcher(text)
+                    .results()
+                    .map(one -> new Field(one.group(1), one.group(2)))
+                    .toList();
+        }
+        List<Field> lines = LINE.matcher(text).results().map(AccessKeyFile::field).toList();
+        return lines.isEmpty() ? columns(text) : lines;
+    }
+
+    private static Field field(MatchResult line) {
+        String quoted = line.group(2);
+        return new Field(
+                line.group(1),
+                quoted == null ? line.group(3) : quoted.substring(1, quoted.length() - 1));
+    }
+
+    private static List<Field> columns(String text) throws IOException {
+        char separator =
+                (char) text.chars().filter(c -> ",;\t".indexOf(c) >= 0).findFirst().orElse(',');
+        try (var csv = CsvReader.builder().fieldSeparator(separator).ofNamedCsvRecord(text)) {
+            return csv.stream()
+                    .flatMap(row -> row.getFieldsAsMap().entrySet().stream())
+                    .map(column -> new Field(column.getKey(), column.getValue().strip()))
+                    .toList();
+        } catch (CsvParseException e) {
+            return List.of(); // its message may quote the key
+        }
+    }
+}

@@ -1,0 +1,122 @@
+package io.holdfast.objectstore;
+
+import io.holdfast.chunk.bucket.Bucket;
+import io.holdfast.chunk.bucket.BucketSettings;
+import java.io.IOException;
+import java.io.InputStream;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.security.GeneralSecurityException;
+import java.security.KeyStore;
+import java.security.cert.Certificate;
+import java.security.cert.CertificateFactory;
+import java.time.Duration;
+import javax.net.ssl.TrustManager;
+import javax.net.ssl.TrustManagerFactory;
+import software.amazon.awssdk.auth.credentials.AwsCredentialsProvider;
+import software.amazon.awssdk.awscore.retry.AwsRetryStrategy;
+import software.amazon.awssdk.core.checksums.RequestChecksumCalculation;
+import software.amazon.awssdk.core.checksums.ResponseChecksumValidation;
+import software.amazon.awssdk.http.apache5.Apache5HttpClient;
+import software.amazon.awssdk.regions.Region;
+import software.amazon.awssdk.retries.api.BackoffStrategy;
+import software.amazon.awssdk.retries.api.RetryStrategy;
+import software.amazon.awssdk.services.s3.LegacyMd5Plugin;
+import software.amazon.awssdk.services.s3.S3Client;
+import software.amazon.awssdk.services.s3.S3ClientBuilder;
+
+/**
+ * Makes the client for a bucket. It speaks the part of S3 that all servers know: whole bodies, Content-MD5 as the
+ * checksum, and the bucket in the path wherever an endpoint is named.
+ */
+public final class S3BucketFactory implements Bucket.Opener {
+    /** With the pauses below, a call goes on trying for five seconds on average, and for eleven at most. */
+    private static final int TRIES = 7;
+
+    private static final Duration FIRST_PAUSE = Duration.ofMillis(200);
+    private static final int LONGEST_PAUSE = 20;
+    private static final Duration CONNECT = Duration.ofSeconds(5);
+    private static final Duration SILENCE = Duration.ofSeconds(30);
+
+    /** A part of 8 MiB, beside three others, on a line of 1 Mbit/s. */
+    private static final Duration ONE_TRY = Duration.ofMinutes(5);
+
+    private final Duration firstPause;
+
+    /** For the service loader. */
+    public S3BucketFactory() {
+        this(FIRST_PAUSE);
+    }
+
+    S3BucketFactory(Duration firstPause) {
+        this.firstPause = firstPause;
+    }
+
+    @Override
+    public Bucket open(BucketSettings settings) throws IOException {
+        Apache5HttpClient.Builder http =
+                Apache5HttpClient.builder().connectionTimeout(CONNECT).socketTimeout(SILENCE);
+        if (settings.authorities().isPresent()) {
+            TrustManager[] trusted = trust(settings.authorities().get());
+            http.tlsTrustManagersProvider(() -> trusted);
+        }
+        S3RequestMeter meter = new S3RequestMeter();
+        AwsCredentialsProvider keys =
+                settings.credentials()
+                        .<AwsCredentialsProvider>map(AccessKeyFile::new)
+                        .orElseGet(AmbientCredentials::provider);
+        S3ClientBuilder client =
+                S3Client.builder()
+                        .httpClientBuilder(http)
+                        .credentialsProvider(keys)
+                        .region(Region.of(settings.region()))
+                        .requestChecksumCalculation(RequestChecksumCalculation.WHEN_REQUIRED)
+                        .responseChecksumValidation(ResponseChecksumValidation.WHEN_REQUIRED)
+                        .addPlugin(LegacyMd5Plugin.create())
+                        .serviceConfiguration(s3 -> s3.chunkedEncodingEnabled(false))
+                        .overrideConfiguration(all ->
+                                all.retryStrategy(retries())
+                                        .apiCallAttemptTimeout(ONE_TRY)
+                                        .addExecutionInterceptor(meter));
+        settings.endpoint().ifPresent(uri -> client.endpointOverride(uri).forcePathStyle(true));
+        return new S3Bucket(client.build(), settings, meter);
+    }
+
+    /** Without the SDK's circuit breaker: after a storm it would let one more 5xx end a restore. */
+    private RetryStrategy retries() {
+        BackoffStrategy pauses =
+                BackoffStrategy.exponentialDelay(
+                        firstPause, firstPause.multipliedBy(LONGEST_PAUSE));
+        return AwsRetryStrategy.standardRetryStrategy().toBuilder()
+                .maxAttempts(TRIES)
+                .backoffStrategy(pauses)
+                .throttlingBackoffStrategy(pauses)
+                .circuitBreakerEnabled(false)
+                .build();
+    }
+
+    private static TrustManager[] trust(Path pem) throws IOException {
+        try (InputStream in = Files.newInputStream(pem)) {
+            KeyStore store = KeyStore.getInstance(KeyStore.getDefaultType());
+            store.load(null, null);
+            for (Certificate one :
+                    CertificateFactory.getInstance("X.509").generateCertificates(in)) {
+                store.setCertificateEntry("authority-" + store.size(), one);
+            }
+            if (store.size() == 0) {
+                throw new GeneralSecurityException("it has no certificate");
+            }
+            TrustManagerFactory factory =
+                    TrustManagerFactory.getInstance(TrustManagerFactory.getDefaultAlgorithm());
+            factory.init(store);
+            return factory.getTrustManagers();
+        } catch (IOException | GeneralSecurityException e) {
+            throw new IOException(
+                    "The certificates to trust cannot be read from "
+                            + pem
+                            + ": "
+                            + S3ErrorMessages.of(e),
+                    e);
+        }
+    }
+}

@@ -1,0 +1,120 @@
+package io.holdfast.objectstore;
+
+import io.holdfast.chunk.bucket.BucketSettings;
+import java.io.InterruptedIOException;
+import java.net.ConnectException;
+import java.net.UnknownHostException;
+import java.nio.file.AccessDeniedException;
+import java.nio.file.FileSystemException;
+import java.nio.file.NoSuchFileException;
+import java.security.cert.CertificateException;
+import javax.net.ssl.SSLException;
+import javax.net.ssl.SSLPeerUnverifiedException;
+import software.amazon.awssdk.awscore.exception.AwsServiceException;
+import software.amazon.awssdk.core.exception.ApiCallAttemptTimeoutException;
+import software.amazon.awssdk.services.sts.model.StsException;
+
+/**
+ * Explains why an S3 call has failed, and what to check. Of a server's answer it repeats the status and the code alone:
+ * the rest may hold the key's id or a token, and changes from one try to the next.
+ */
+final class S3ErrorMessages {
+    private S3ErrorMessages() {}
+
+    /** Why a file cannot be read, without its name. */
+    static String of(Exception e) {
+        return switch (e) {
+            case NoSuchFileException _ -> "there is no such file";
+            case AccessDeniedException _ ->
+                    "user " + System.getProperty("user.name") + " may not read it";
+            default -> String.valueOf(e.getMessage());
+        };
+    }
+
+    static String code(AwsServiceException e) {
+        String code = e.awsErrorDetails() == null ? null : e.awsErrorDetails().errorCode();
+        return code != null && code.matches("[A-Za-z0-9.]{1,60}") ? code : "";
+    }
+
+    /** @param permission what the key needs for the call */
+    static String why(RuntimeException e, BucketSettings settings, String permission) {
+        String server =
+                settings.endpoint()
+                        .map(Object::toString)
+                        .orElse("Amazon S3 in " + settings.region());
+        if (e instanceof StsException answer) {
+            return "STS gives this machine no key; check the role and its trust policy (%d %s)"
+                    .formatted(answer.statusCode(), code(answer));
+        }
+        if (settings.credentials().isEmpty()
+                && AmbientCredentials.usesWebIdentity()
+                && !(e instanceof AwsServiceException)) {
+            if (e.getCause() instanceof FileSystemException token) {
+                return "the web identity token "
+                        + token.getFile()
+                        + " cannot be read: "
+                        + of(token);
+            }
+            server += " or STS";
+        }
+        if (e instanceof AwsServiceException answer) {
+            String said = (answer.statusCode() + " " + code(answer)).strip();
+            return refusal(answer, server, settings, permission) + " (" + said + ")";
+        }
+        for (Throwable cause = e; cause != null; cause = cause.getCause()) {
+            String why =
+                    switch (cause) {
+                        case AccessKeyFile.Unreadable _ -> cause.getMessage();
+                        case UnknownHostException _ -> "no host has the name of " + server;
+                        case ConnectException _ -> "nothing answers at " + server;
+                        case InterruptedIOException _, ApiCallAttemptTimeoutException _ ->
+                                server + " does not answer in time";
+                        case SSLException tls when isUntrusted(tls) ->
+                                "the certificate of "
+                                        + server
+                                        + " is not trusted, has ended, or is for another name;"
+                                        + " --ca names an authority of your own";
+                        case SSLException _ ->
+                                "TLS with " + server + " fails; perhaps it speaks http";
+                        default -> null;
+                    };
+            if (why != null) {
+                return why;
+            }
+        }
+        return String.valueOf(e.getMessage()).contains("Unable to load credentials")
+                ? "this machine has no access key of its own; name a file with --credentials"
+                : "the connection to " + server + " breaks, or its answer is not S3";
+    }
+
+    private static boolean isUntrusted(Throwable e) {
+        return e instanceof CertificateException
+                || e instanceof SSLPeerUnverifiedException
+                || e.getCause() != null && isUntrusted(e.getCause());
+    }
+
+    private static String refusal(
+            AwsServiceException answer, String server, BucketSettings settings, String permission) {
+        String key =
+                settings.credentials().map(f -> "the key in " + f).orElse("this machine's key");
+        return switch (code(answer)) {
+            case "NoSuchBucket" -> server + " has no bucket " + settings.location().bucket();
+            case "InvalidAccessKeyId" -> server + " does not know " + key;
+            case "SignatureDoesNotMatch" -> "the secret of " + key + " is wrong";
+            case "ExpiredToken", "InvalidToken", "InvalidTokenId", "TokenRefreshRequired" ->
+                    key + " has ended, or its token is wrong";
+            case "AccessDenied" -> key + " is refused; it needs the permission " + permission;
+            case "RequestTimeTooSkewed" ->
+                    "the clocks of this machine and of " + server + " differ";
+            case "PermanentRedirect", "AuthorizationHeaderMalformed", "InvalidRegion" ->
+                    "the bucket is not in region " + settings.region() + "; --region names another";
+            case "InvalidObjectState" -> "the object is in an archive class, which must be thawed";
+            case "BadDigest" -> "the bytes were changed on their way to " + server;
+            case "QuotaExceeded", "XMinioStorageFull" -> server + " has no room";
+            default ->
+                    answer.isThrottlingException()
+                            ? server + " asks for fewer requests"
+                            : server + (answer.statusCode() >= 500 ? " fails" : " refuses");
+        };
+    }
+}

@@ -1,0 +1,39 @@
+package io.holdfast.objectstore;
+
+import io.holdfast.chunk.bucket.Bucket;
+import java.util.concurrent.atomic.AtomicLong;
+import software.amazon.awssdk.core.interceptor.Context;
+import software.amazon.awssdk.core.interceptor.ExecutionAttribute;
+import software.amazon.awssdk.core.interceptor.ExecutionAttributes;
+import software.amazon.awssdk.core.interceptor.ExecutionInterceptor;
+
+/** Counts a client's requests, each attempt separately, as the server's bill does. Thread-safe. */
+final class S3RequestMeter implements ExecutionInterceptor {
+    private static final ExecutionAttribute<Boolean> TRIED =
+            new ExecutionAttribute<>("holdfastTried");
+
+    final AtomicLong bytesWritten = new AtomicLong();
+    final AtomicLong bytesRead = new AtomicLong();
+
+    private final AtomicLong requests = new AtomicLong();
+    private final AtomicLong failures = new AtomicLong();
+
+    @Override
+    public void beforeTransmission(Context.BeforeTransmission context, ExecutionAttributes all) {
+        requests.incrementAndGet();
+        if (all.getAttribute(TRIED) != null) {
+            failures.incrementAndGet(); // the try before this one
+        }
+        all.putAttribute(TRIED, true);
+    }
+
+    /** The last try of a call has failed, and not because an object is absent or locked. */
+    void failed() {
+        failures.incrementAndGet();
+    }
+
+    Bucket.Traffic traffic() {
+        return new Bucket.Traffic(
+                requests.get(), failures.get(), bytesWritten.get(), bytesRead.get());
+    }
+}

@@ -1,0 +1,30 @@
+package io.holdfast.node.rest;
+
+import java.util.HashMap;
+import java.util.Map;
+
+/** Counters by key, with a limit for each and one for the number of keys. For one thread. */
+final class BoundedCounters<K> {
+    private final int each;
+    private final int holders;
+    private final Map<K, Integer> held = new HashMap<>();
+
+    BoundedCounters(int each, int holders) {
+        this.each = each;
+        this.holders = holders;
+    }
+
+    /** @return false when there is no more for that one */
+    boolean take(K who) {
+        int has = held.getOrDefault(who, 0);
+        if (has == each || (has == 0 && held.size() == holders)) {
+            return false;
+        }
+        held.put(who, has + 1);
+        return true;
+    }
+
+    void giveBack(K who) {
+        held.computeIfPresent(who, (_, has) -> has == 1 ? null : has - 1);
+    }
+}

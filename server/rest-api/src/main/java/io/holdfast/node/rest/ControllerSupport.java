@@ -1,0 +1,74 @@
+package io.holdfast.node.rest;
+
+import io.holdfast.node.api.ApiException;
+import io.holdfast.node.api.Caller;
+import io.holdfast.node.api.Glance;
+import io.holdfast.node.api.Origin;
+import io.micronaut.http.HttpRequest;
+import java.util.Optional;
+import java.util.UUID;
+import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
+
+/** Shared code of the controllers: binds the caller, and checks required values. */
+final class ControllerSupport {
+    private ControllerSupport() {}
+
+    /** Calls with the request's peer as the current caller. */
+    static <T> T as(HttpRequest<?> request, Supplier<T> call) {
+        Caller caller = PeerAuthFilter.caller(request);
+        // What a portal reads, it reads for an open page.
+        boolean glances = caller.rights().isOwner() && caller.signed() == null;
+        return ScopedValue.where(Caller.CURRENT, caller)
+                .call(() -> origin(request).during(glances ? () -> Glance.at(call) : call));
+    }
+
+    /** From where a request came. */
+    static Origin origin(HttpRequest<?> request) {
+        return Origin.of(request.getRemoteAddress(), request.getHeaders().get(Origin.HEADER));
+    }
+
+    /**
+     * Refuses what a node sent on, though an operator signed it: it is meant for the node that the operator
+     * chose, and that alone.
+     */
+    static void requireDirect(HttpRequest<?> request, String what) {
+        Caller caller = PeerAuthFilter.caller(request);
+        if (caller.forwardedBy() != null) {
+            throw new Forbidden(
+                    " " + what + " of " + caller + ": it is never sent on.",
+                    "Ask this node itself.");
+        }
+    }
+
+    /** The id of a wish: the one in the body, or else the one that was signed. */
+    static @Nullable UUID operation(HttpRequest<?> request, @Nullable UUID inBody) {
+        Caller.Signed signed = PeerAuthFilter.caller(request).signed();
+        return inBody != null || signed == null ? inBody : signed.operation();
+    }
+
+    /** A field of a body, which a client may have left out. */
+    static <T> T required(String field, @Nullable T value) {
+        return Optional.ofNullable(value)
+                .orElseThrow(() ->
+                        new ApiException(
+                                ApiException.Kind.USAGE,
+                                "The field '" + field + "' is missing in the request.",
+                                "The API is described at /api/v1/openapi.yml."));
+    }
+
+    /** The identity in a path. */
+    static UUID uuid(String what, String text) {
+        try {
+            return UUID.fromString(text);
+        } catch (IllegalArgumentException e) {
+            throw new ApiException(
+                    ApiException.Kind.USAGE,
+                    "'" + text + "' is not the id of a " + what + ".",
+                    "Expected a UUID.",
+                    null,
+                    null,
+                    e);
+        }
+    }
+}

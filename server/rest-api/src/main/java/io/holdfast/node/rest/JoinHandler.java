@@ -1,0 +1,22 @@
+package io.holdfast.node.rest;
+
+import io.holdfast.standard.Json;
+import io.holdfast.transport.join.JoinRequest;
+import java.util.Optional;
+import java.util.UUID;
+
+/** Handles the calls of the {@link JoinServer}. Calls may block, and throw {@code ApiException}. Thread-safe. */
+public interface JoinHandler {
+    /** The script of an agent's invitation that is good now; whoever knows the id may fetch it, and the program. */
+    Optional<String> script(UUID invitation);
+
+    /**
+     * Gives an invitation to the first who proves its token, and to the same one again.
+     *
+     * @param from his address, for the audit
+     */
+    Json claim(JoinRequest request, String from);
+
+    /** Ends the invitation that this newcomer has taken. */
+    Json done(JoinRequest request);
+}

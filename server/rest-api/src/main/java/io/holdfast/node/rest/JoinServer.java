@@ -1,0 +1,336 @@
+package io.holdfast.node.rest;
+
+import io.holdfast.common.BindAddress;
+import io.holdfast.node.api.ApiException;
+import io.holdfast.node.config.NodeConfig;
+import io.holdfast.node.init.Invitation;
+import io.holdfast.standard.Endpoint;
+import io.holdfast.standard.FormatException;
+import io.holdfast.standard.Json;
+import io.holdfast.transport.join.JoinRequest;
+import io.holdfast.transport.tls.ConnectionLimiter;
+import io.holdfast.transport.tls.TlsMaterial;
+import io.holdfast.web.http.HandshakeMemoryLimit;
+import io.holdfast.web.http.HttpConnections;
+import io.holdfast.web.http.RequestHeaderLimiter;
+import io.holdfast.web.http.TlsRecordLimiter;
+import io.netty.bootstrap.ServerBootstrap;
+import io.netty.buffer.ByteBuf;
+import io.netty.buffer.Unpooled;
+import io.netty.channel.Channel;
+import io.netty.channel.ChannelFuture;
+import io.netty.channel.ChannelFutureListener;
+import io.netty.channel.ChannelHandlerContext;
+import io.netty.channel.ChannelInboundHandlerAdapter;
+import io.netty.channel.ChannelInitializer;
+import io.netty.channel.EventLoopGroup;
+import io.netty.channel.MultiThreadIoEventLoopGroup;
+import io.netty.channel.SimpleChannelInboundHandler;
+import io.netty.channel.nio.NioIoHandler;
+import io.netty.channel.socket.nio.NioServerSocketChannel;
+import io.netty.handler.codec.http.DefaultHttpResponse;
+import io.netty.handler.codec.http.DefaultLastHttpContent;
+import io.netty.handler.codec.http.FullHttpRequest;
+import io.netty.handler.codec.http.HttpChunkedInput;
+import io.netty.handler.codec.http.HttpHeaderNames;
+import io.netty.handler.codec.http.HttpObjectAggregator;
+import io.netty.handler.codec.http.HttpResponse;
+import io.netty.handler.codec.http.HttpResponseStatus;
+import io.netty.handler.codec.http.HttpServerCodec;
+import io.netty.handler.codec.http.HttpVersion;
+import io.netty.handler.ssl.SslContext;
+import io.netty.handler.ssl.SslContextBuilder;
+import io.netty.handler.stream.ChunkedNioFile;
+import io.netty.handler.stream.ChunkedWriteHandler;
+import io.netty.util.concurrent.DefaultThreadFactory;
+import java.io.IOException;
+import java.net.InetSocketAddress;
+import java.nio.charset.StandardCharsets;
+import java.nio.file.Path;
+import java.util.Optional;
+import java.util.UUID;
+import java.util.concurrent.Future;
+import java.util.concurrent.TimeUnit;
+import java.util.function.Function;
+import java.util.function.Supplier;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * The HTTPS server for those who join and have no certificate yet: four calls (ROLES.md). It is a server
+ * of its own with one thread, so that the REST API shakes no stranger's hand, and a firewall can close this alone.
+ *
+ * <p>A connection carries one request, of {@value #MAX_WIRE_BYTES} bytes with its handshake, within {@value
+ * #REQUEST_SECONDS} s. For the {@link ConnectionLimiter}, it has authenticated once it has shown
+ * an invitation. The agent's program goes to {@value #DOWNLOADS} invitations at once, twice to each.
+ */
+public final class JoinServer implements AutoCloseable {
+    static final int MAX_WIRE_BYTES = 16 << 10;
+    private static final int REQUEST_SECONDS = 10;
+    private static final int ANSWER_SECONDS = 60;
+    private static final int DOWNLOAD_SECONDS = 1800;
+    private static final int DOWNLOADS = 32;
+    private static final int MAX_LINE_BYTES = 256;
+    private static final int MAX_HEADER_BYTES = 2048;
+    private static final Pattern FETCH =
+            Pattern.compile("GET /join/([0-9a-f]{8}(?:-[0-9a-f]{4}){3}-[0-9a-f]{12})(/agent)?");
+    private static final Logger LOG = LoggerFactory.getLogger(JoinServer.class);
+
+    private final SslContext tls;
+    private final JoinHandler handler;
+    private final Supplier<Optional<Path>> archive;
+    private final EventLoopGroup loop;
+    private final HandshakeMemoryLimit sent = new HandshakeMemoryLimit();
+    private final BoundedCounters<UUID> downloads = new BoundedCounters<>(2, DOWNLOADS);
+    private int port;
+
+    private JoinServer(TlsMaterial own, JoinHandler handler, Supplier<Optional<Path>> archive)
+            throws IOException {
+        this.tls =
+                SslContextBuilder.forServer(own.keyManagerWithRoot())
+                        .protocols("TLSv1.3")
+                        .sessionCacheSize(1)
+                        .build();
+        this.handler = handler;
+        this.archive = archive;
+        this.loop =
+                new MultiThreadIoEventLoopGroup(
+                        1, new DefaultThreadFactory("join-door", true), NioIoHandler.newFactory());
+    }
+
+    /** Opens a node's door. @throws IOException when its port is taken */
+    public static JoinServer open(NodeConfig config, TlsMaterial tls, JoinHandler handler)
+            throws IOException {
+        Endpoint at = Invitation.door(config.listen().at(config.listen().rest()));
+        return open(
+                new InetSocketAddress(BindAddress.host(at.host()), at.requirePort()),
+                tls,
+                handler,
+                Invitation::agentArchive);
+    }
+
+    static JoinServer open(
+            InetSocketAddress at,
+            TlsMaterial tls,
+            JoinHandler handler,
+            Supplier<Optional<Path>> archive)
+            throws IOException {
+        JoinServer door = new JoinServer(tls, handler, archive);
+        ChannelFuture bound =
+                new ServerBootstrap()
+                        .group(door.loop)
+                        .channel(NioServerSocketChannel.class)
+                        .handler(new HttpConnections.Acceptor(ConnectionLimiter.MAX_PENDING))
+                        .childHandler(
+                                new ChannelInitializer<Channel>() {
+                                    @Override
+                                    protected void initChannel(Channel channel) {
+                                        door.meet(channel);
+                                    }
+                                })
+                        .bind(at)
+                        .awaitUninterruptibly();
+        if (!bound.isSuccess()) {
+            door.close();
+            throw new IOException(
+                    "The door for those who join cannot listen at "
+                            + at.getHostString()
+                            + ":"
+                            + at.getPort()
+                            + ", two ports above the REST API: "
+                            + bound.cause().getMessage()
+                            + ". Stop what holds the port",
+                    bound.cause());
+        }
+        door.port = ((InetSocketAddress) bound.channel().localAddress()).getPort();
+        return door;
+    }
+
+    int port() {
+        return port;
+    }
+
+    private void meet(Channel channel) {
+        Connection visit = new Connection(channel);
+        channel.closeFuture().addListener(_ -> visit.over());
+        channel.pipeline()
+                .addLast(
+                        new Meter(),
+                        tls.newHandler(channel.alloc()),
+                        new HttpServerCodec(
+                                MAX_LINE_BYTES, MAX_HEADER_BYTES, JoinRequest.MAX_BYTES),
+                        new HttpObjectAggregator(JoinRequest.MAX_BYTES, true),
+                        new ChunkedWriteHandler(),
+                        visit);
+        sent.bound(channel.pipeline());
+        TlsRecordLimiter.bound(channel);
+        RequestHeaderLimiter.bound(channel.pipeline());
+    }
+
+    /** Cuts whoever sends more than a handshake and a request take. */
+    private static final class Meter extends ChannelInboundHandlerAdapter {
+        private long bytes;
+
+        @Override
+        public void channelRead(ChannelHandlerContext context, Object message) {
+            ByteBuf read = (ByteBuf) message;
+            bytes += read.readableBytes();
+            if (bytes > MAX_WIRE_BYTES) {
+                read.release();
+                var _ = context.close();
+            } else {
+                context.fireChannelRead(read);
+            }
+        }
+    }
+
+    /** One connection. */
+    private final class Connection extends SimpleChannelInboundHandler<FullHttpRequest> {
+        private final Channel channel;
+        private Future<?> deadline;
+        private boolean asked;
+
+        Connection(Channel channel) {
+            this.channel = channel;
+            this.deadline = cutIn(channel, REQUEST_SECONDS);
+        }
+
+        private static Future<?> cutIn(Channel channel, int seconds) {
+            return channel.eventLoop()
+                    .schedule(() -> HttpConnections.cut(channel), seconds, TimeUnit.SECONDS);
+        }
+
+        private void allow(int seconds) {
+            deadline.cancel(false);
+            deadline = cutIn(channel, seconds);
+        }
+
+        void over() {
+            deadline.cancel(false);
+        }
+
+        @Override
+        protected void channelRead0(ChannelHandlerContext context, FullHttpRequest request)
+                throws IOException {
+            if (asked || !channel.isActive()) {
+                return;
+            }
+            asked = true;
+            String call =
+                    request.decoderResult().isSuccess()
+                            ? request.method() + " " + request.uri()
+                            : "";
+            String body = request.content().toString(StandardCharsets.UTF_8);
+            String from =
+                    ((InetSocketAddress) channel.remoteAddress()).getAddress().getHostAddress();
+            Matcher fetch = FETCH.matcher(call);
+            if (fetch.matches()) {
+                fetch(UUID.fromString(fetch.group(1)), fetch.group(2) != null);
+            } else if (call.equals("POST " + JoinRequest.CLAIM)) {
+                decide(body, knock -> handler.claim(knock, from));
+            } else if (call.equals("POST " + JoinRequest.DONE)) {
+                decide(body, handler::done);
+            } else {
+                refuse(
+                        HttpResponseStatus.NOT_FOUND,
+                        "This port is for those who join with a token");
+            }
+        }
+
+        private void decide(String body, Function<JoinRequest, Json> decision) {
+            allow(ANSWER_SECONDS);
+            Thread.startVirtualThread(() -> {
+                try {
+                    JoinRequest knock = JoinRequest.parse(body);
+                    Json answer = decision.apply(knock);
+                    proven(knock.invitation());
+                    send(HttpResponseStatus.OK, answer.print());
+                } catch (ApiException e) {
+                    refuse(
+                            HttpResponseStatus.valueOf(e.kind().httpStatus()),
+                            e.getMessage() + (e.next().isEmpty() ? "" : ". " + e.next()));
+                } catch (FormatException e) {
+                    refuse(
+                            HttpResponseStatus.BAD_REQUEST,
+                            "The request is not understood; compare the versions");
+                } catch (RuntimeException e) {
+                    LOG.error("Somebody could not join", e);
+                    refuse(
+                            HttpResponseStatus.INTERNAL_SERVER_ERROR,
+                            "The node has failed; see its log");
+                }
+            });
+        }
+
+        private void proven(UUID invitation) {
+            HttpConnections.authenticate(channel, "invitation/" + invitation);
+        }
+
+        private void fetch(UUID invitation, boolean program) throws IOException {
+            Optional<String> script = handler.script(invitation);
+            if (script.isEmpty()) {
+                refuse(
+                        HttpResponseStatus.GONE,
+                        "This line was used, or has expired. Ask for a new one");
+                return;
+            }
+            proven(invitation);
+            if (program) {
+                download(invitation);
+            } else {
+                send(HttpResponseStatus.OK, script.get());
+            }
+        }
+
+        private void download(UUID invitation) throws IOException {
+            Optional<Path> file = archive.get();
+            if (file.isEmpty()) {
+                refuse(
+                        HttpResponseStatus.NOT_FOUND,
+                        "This node's installation has no packed agent");
+            } else if (!downloads.take(invitation)) {
+                refuse(
+                        HttpResponseStatus.SERVICE_UNAVAILABLE,
+                        "Too many fetch the agent right now");
+            } else {
+                channel.closeFuture().addListener(_ -> downloads.giveBack(invitation));
+                allow(DOWNLOAD_SECONDS);
+                ChunkedNioFile chunks = new ChunkedNioFile(file.get().toFile());
+                send(HttpResponseStatus.OK, chunks.length(), new HttpChunkedInput(chunks));
+            }
+        }
+
+        private void refuse(HttpResponseStatus status, String message) {
+            send(status, Json.object().put("message", message).build().print());
+        }
+
+        private void send(HttpResponseStatus status, String text) {
+            byte[] bytes = text.getBytes(StandardCharsets.UTF_8);
+            send(status, bytes.length, new DefaultLastHttpContent(Unpooled.wrappedBuffer(bytes)));
+        }
+
+        private void send(HttpResponseStatus status, long length, Object content) {
+            HttpResponse head = new DefaultHttpResponse(HttpVersion.HTTP_1_1, status);
+            head.headers()
+                    .set(HttpHeaderNames.CONTENT_LENGTH, length)
+                    .set(HttpHeaderNames.CONNECTION, "close");
+            var _ = channel.write(head);
+            channel.writeAndFlush(content).addListener(ChannelFutureListener.CLOSE);
+        }
+
+        /** Strangers write nothing into the log. */
+        @Override
+        public void exceptionCaught(ChannelHandlerContext context, Throwable cause) {
+            LOG.debug("Cut {}", channel.remoteAddress(), cause);
+            HttpConnections.cut(channel);
+        }
+    }
+
+    /** Cuts all connections. */
+    @Override
+    public void close() {
+        loop.shutdownGracefully(0, 1, TimeUnit.SECONDS).awaitUninterruptibly();
+    }
+}

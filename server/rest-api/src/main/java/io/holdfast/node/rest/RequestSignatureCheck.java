@@ -1,0 +1,116 @@
+package io.holdfast.node.rest;
+
+import io.holdfast.node.client.Identity;
+import io.holdfast.node.client.SignedRequest;
+import io.holdfast.standard.Uuid7;
+import io.holdfast.transport.tls.PeerIdentity;
+import io.holdfast.transport.tls.TlsMaterial;
+import java.security.SecureRandom;
+import java.security.cert.CertificateException;
+import java.security.cert.X509Certificate;
+import java.time.Duration;
+import java.time.Instant;
+import java.time.InstantSource;
+import java.util.LinkedHashMap;
+import java.util.Map;
+import java.util.Set;
+import java.util.UUID;
+import javax.net.ssl.X509TrustManager;
+
+/**
+ * Verifies a signed request: a valid operator certificate of this cluster, a recent signature of this very request, and an operation id
+ * that was not used for another. Whoever repeats a request within that time, an operator or a node that kept it, gets the answer of the
+ * first: the record carries out an operation once. Thread-safe.
+ */
+final class RequestSignatureCheck {
+    /** How far the clocks of an operator and of a node may be apart. */
+    static final Duration WINDOW = Duration.ofMinutes(5);
+
+    /** Of so many operations it is known what they were for; at 22 ms a write, more than come. */
+    private static final int REMEMBERED = 50_000;
+
+    private final TlsMaterial tls;
+    private final X509TrustManager operators;
+    private final InstantSource clock;
+    private final SecureRandom random = new SecureRandom();
+    private final Map<UUID, String> contents =
+            new LinkedHashMap<>() {
+                @Override
+                protected boolean removeEldestEntry(Map.Entry<UUID, String> eldest) {
+                    return size() > REMEMBERED;
+                }
+            };
+
+    RequestSignatureCheck(TlsMaterial tls, InstantSource clock) {
+        this.tls = tls;
+        this.operators = tls.trustManager(Set.of(PeerIdentity.OPERATOR));
+        this.clock = clock;
+    }
+
+    /**
+     * Who signed it.
+     *
+     * @throws Forbidden with the reason
+     */
+    PeerIdentity check(SignedRequest request) {
+        PeerIdentity signer;
+        try {
+            operators.checkClientTrusted(request.chain().toArray(X509Certificate[]::new), "EC");
+            signer = PeerIdentity.from(request.chain().getFirst());
+        } catch (CertificateException e) {
+            throw refused(
+                    request,
+                    "its signer is no operator of this cluster: " + e.getMessage(),
+                    "Use the operator context that init wrote (--context).");
+        }
+        if (!request.isSignedFor(tls.identity().cluster())) {
+            throw refused(
+                    request,
+                    "it is not what operator " + signer.id() + " has signed",
+                    "Somebody between operator and node "
+                            + tls.identity().id()
+                            + " has changed it, or signs wrongly; see docs/api.md.");
+        }
+        requireRecent(request, signer);
+        synchronized (contents) {
+            String before = contents.putIfAbsent(request.operation(), request.content());
+            if (before != null && !before.equals(request.content())) {
+                throw refused(
+                        request,
+                        "its operation id was used for another request",
+                        "Give each wish an id of its own.");
+            }
+        }
+        return signer;
+    }
+
+    /** Signs a request for a data owner whose session has brought the key here. */
+    SignedRequest sign(Identity owner, String method, String path, byte[] body) {
+        return SignedRequest.sign(
+                owner, method, path, body, clock.instant(), Uuid7.of(clock.millis(), random));
+    }
+
+    private void requireRecent(SignedRequest request, PeerIdentity signer) {
+        Instant now = clock.instant();
+        if (Duration.between(request.time(), now).abs().compareTo(WINDOW) > 0) {
+            throw refused(
+                    request,
+                    "operator "
+                            + signer.id()
+                            + " signed it at "
+                            + request.time()
+                            + ", and at node "
+                            + tls.identity().id()
+                            + " it is "
+                            + now
+                            + ", more than "
+                            + WINDOW.toMinutes()
+                            + " minutes apart",
+                    "Compare the clocks of both machines (timedatectl), then repeat it.");
+        }
+    }
+
+    private static Forbidden refused(SignedRequest request, String why, String next) {
+        return new Forbidden(" " + request + ": " + why + ".", next);
+    }
+}

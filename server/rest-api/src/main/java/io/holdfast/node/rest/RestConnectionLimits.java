@@ -1,0 +1,101 @@
+package io.holdfast.node.rest;
+
+import io.holdfast.common.SecurityAlarms;
+import io.holdfast.transport.tls.ConnectionLimiter;
+import io.holdfast.transport.tls.PeerIdentity;
+import io.holdfast.web.http.HandshakeMemoryLimit;
+import io.holdfast.web.http.HttpConnections;
+import io.holdfast.web.http.RequestDeadline;
+import io.micronaut.context.event.BeanCreatedEvent;
+import io.micronaut.context.event.BeanCreatedEventListener;
+import io.micronaut.http.netty.channel.ChannelPipelineCustomizer;
+import io.micronaut.http.server.netty.NettyServerCustomizer;
+import io.micronaut.http.server.netty.NettyServerCustomizer.ChannelRole;
+import io.netty.channel.Channel;
+import io.netty.channel.ChannelHandlerContext;
+import io.netty.channel.SimpleChannelInboundHandler;
+import io.netty.handler.ssl.SslHandler;
+import jakarta.inject.Singleton;
+import java.util.Set;
+
+/**
+ * Limits the connections of the REST API: the port has a {@link ConnectionLimiter}, a peer may have {@value HttpConnections#MAX_OF_PEER}
+ * connections, and each has a {@link RequestDeadline}.
+ */
+@Singleton
+final class RestConnectionLimits
+        implements BeanCreatedEventListener<NettyServerCustomizer.Registry>, NettyServerCustomizer {
+
+    /** Who may have the node buffer a request, before {@link PeerAuthFilter} judges it. */
+    private static final Set<String> ROLES =
+            Set.of(PeerIdentity.NODE, PeerIdentity.OPERATOR, PeerIdentity.PORTAL);
+
+    private final SecurityAlarms alarms;
+    private final HandshakeMemoryLimit sent = new HandshakeMemoryLimit();
+
+    RestConnectionLimits(SecurityAlarms alarms) {
+        this.alarms = alarms;
+    }
+
+    @Override
+    public NettyServerCustomizer.Registry onCreated(
+            BeanCreatedEvent<NettyServerCustomizer.Registry> event) {
+        event.getBean().register(this);
+        return event.getBean();
+    }
+
+    @Override
+    public NettyServerCustomizer specializeForChannel(Channel channel, ChannelRole role) {
+        return HttpConnections.customizer(
+                this, channel, role, ConnectionLimiter.MAX_PENDING, this::bound);
+    }
+
+    private void bound(Channel channel) {
+        channel.pipeline()
+                .addAfter(
+                        ChannelPipelineCustomizer.HANDLER_HTTP_SERVER_CODEC,
+                        "request-deadline",
+                        new RequestDeadline());
+        SslHandler tls = channel.pipeline().get(SslHandler.class);
+        sent.bound(channel.pipeline());
+        tls.handshakeFuture()
+                .addListener(shaken -> {
+                    if (shaken.isSuccess()) {
+                        admit(channel, tls);
+                    }
+                });
+    }
+
+    /** Not within the handshake: anybody can show another's certificate there, and the alarm would name that one. */
+    private void admit(Channel channel, SslHandler tls) {
+        PeerIdentity peer = PeerIdentity.of(tls.engine().getSession());
+        if (!ROLES.contains(peer.role())) {
+            HttpConnections.of(channel).reject(peer);
+            alarms.raise(
+                    peer.uri(),
+                    SecurityAlarms.REQUEST,
+                    "Refused " + peer + ": the REST API is for operators, nodes and portals");
+        } else if (HttpConnections.of(channel).authenticate(peer, HttpConnections.MAX_OF_PEER)) {
+            return;
+        } else if (HttpConnections.of(channel).isPending()) {
+            alarms.raise(
+                    peer.uri(),
+                    SecurityAlarms.REQUEST,
+                    "Refused a connection of "
+                            + peer
+                            + ": it has "
+                            + HttpConnections.MAX_OF_PEER
+                            + " open");
+        }
+        channel.pipeline()
+                .addAfter(
+                        channel.pipeline().context(tls).name(), "unheard", new EarlyDataDropper());
+        HttpConnections.cut(channel);
+    }
+
+    /** Drops what came together with the end of a handshake. */
+    private static final class EarlyDataDropper extends SimpleChannelInboundHandler<Object> {
+        @Override
+        protected void channelRead0(ChannelHandlerContext context, Object bytes) {}
+    }
+}

@@ -1,0 +1,141 @@
+package io.holdfast.node.rest;
+
+import io.holdfast.node.api.EndingView;
+import io.holdfast.node.api.ExpiryView;
+import io.holdfast.node.api.GcPlanView;
+import io.holdfast.node.api.GcView;
+import io.holdfast.node.api.HoldView;
+import io.holdfast.node.api.NodeApi;
+import io.holdfast.node.api.Requests;
+import io.holdfast.node.api.RetentionView;
+import io.holdfast.node.api.Saved;
+import io.micronaut.http.HttpRequest;
+import io.micronaut.http.annotation.Body;
+import io.micronaut.http.annotation.Controller;
+import io.micronaut.http.annotation.Get;
+import io.micronaut.http.annotation.Post;
+import io.micronaut.scheduling.TaskExecutors;
+import io.micronaut.scheduling.annotation.ExecuteOn;
+import java.util.List;
+import java.util.Optional;
+import org.jspecify.annotations.Nullable;
+
+/** The REST routes for retention, legal holds and garbage collection. The operator is taken from the certificate. */
+@Controller("/api/v1")
+@ExecuteOn(TaskExecutors.BLOCKING)
+class RetentionController {
+    private final NodeApi api;
+
+    RetentionController(NodeApi api) {
+        this.api = api;
+    }
+
+    /** The policies, and of every data piece whether it stays and why. */
+    @AllowNodes("shows an operator what the leader knows")
+    @Get("/retention")
+    RetentionView retention(HttpRequest<?> request) {
+        return ControllerSupport.as(request, api::retention);
+    }
+
+    /** Confirms that the leader's clock is right after it has jumped ahead. */
+    @Post("/retention/confirm-clock")
+    GcView confirmClock(HttpRequest<?> request) {
+        return ControllerSupport.as(request, api::confirmClock);
+    }
+
+    /** Data pieces expire by name, after a delay. */
+    @Post("/expiries")
+    Saved<List<ExpiryView>> expire(HttpRequest<?> request, @Body Requests.Expire body) {
+        Requests.Expire complete =
+                new Requests.Expire(
+                        ControllerSupport.required("pieces", body.pieces()),
+                        PeerAuthFilter.caller(request).id(),
+                        text(body.reason()),
+                        body.unlistedOf());
+        return ControllerSupport.as(request, () -> api.expire(complete));
+    }
+
+    /** The data pieces and holds that are to end, and can be taken back. */
+    @AllowNodes("shows an operator what the leader knows")
+    @Get("/expiries")
+    List<EndingView> endings(HttpRequest<?> request) {
+        return ControllerSupport.as(request, api::endings);
+    }
+
+    /** Some of them stay. */
+    @Post("/expiries/take-back")
+    Saved<List<EndingView>> takeBack(HttpRequest<?> request, @Body Requests.TakeBack body) {
+        Requests.TakeBack complete =
+                new Requests.TakeBack(
+                        ControllerSupport.required("ids", body.ids()),
+                        PeerAuthFilter.caller(request).id(),
+                        text(body.reason()));
+        return ControllerSupport.as(request, () -> api.takeBack(complete));
+    }
+
+    /** The legal holds. */
+    @AllowNodes("shows an operator what the leader knows")
+    @Get("/holds")
+    List<HoldView> holds(HttpRequest<?> request) {
+        return ControllerSupport.as(request, api::holds);
+    }
+
+    /** A legal hold begins. */
+    @Post("/holds")
+    Saved<HoldView> hold(HttpRequest<?> request, @Body Requests.Hold body) {
+        Requests.Hold complete =
+                new Requests.Hold(
+                        body.piece(),
+                        body.client(),
+                        PeerAuthFilter.caller(request).id(),
+                        text(body.reason()),
+                        body.operation());
+        return ControllerSupport.as(request, () -> api.hold(complete));
+    }
+
+    /** A legal hold ends. */
+    @Post("/holds/release")
+    Saved<HoldView> release(HttpRequest<?> request, @Body Requests.Release body) {
+        Requests.Release complete =
+                new Requests.Release(
+                        ControllerSupport.required("hold", body.hold()),
+                        PeerAuthFilter.caller(request).id(),
+                        text(body.reason()));
+        return ControllerSupport.as(request, () -> api.release(complete));
+    }
+
+    /** How the collection of garbage stands. */
+    @AllowNodes("shows an operator what the leader knows")
+    @Get("/gc")
+    GcView gc(HttpRequest<?> request) {
+        return ControllerSupport.as(request, api::gc);
+    }
+
+    /** Expires what is due, marks and sweeps every store now. */
+    @Post("/gc")
+    GcView collect(HttpRequest<?> request) {
+        return ControllerSupport.as(request, api::collect);
+    }
+
+    /** Why every byte of every store stays or goes. Changes nothing. */
+    @AllowNodes("shows an operator what the leader knows")
+    @Get("/gc/plan")
+    GcPlanView plan(HttpRequest<?> request) {
+        return ControllerSupport.as(request, api::gcPlan);
+    }
+
+    /** Declares the other site lost. */
+    @Post("/sites/abandon")
+    Saved<GcView> abandon(HttpRequest<?> request, @Body Requests.Abandon body) {
+        Requests.Abandon complete =
+                new Requests.Abandon(
+                        ControllerSupport.required("site", body.site()),
+                        PeerAuthFilter.caller(request).id(),
+                        text(body.reason()));
+        return ControllerSupport.as(request, () -> api.abandonSite(complete));
+    }
+
+    private static String text(@Nullable String reason) {
+        return Optional.ofNullable(reason).orElse("");
+    }
+}

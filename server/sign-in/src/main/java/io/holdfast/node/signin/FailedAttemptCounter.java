@@ -1,0 +1,66 @@
+package io.holdfast.node.signin;
+
+import io.holdfast.web.page.SignInDenied;
+import java.time.Duration;
+import java.time.Instant;
+import java.util.LinkedHashMap;
+
+/**
+ * Counts failed attempts by key. After the free ones each has to wait: 15 seconds, then twice as long each time, up to 5 minutes. An hour
+ * without a try forgets all. A try counts as wrong from its beginning, so that many at once gain nothing. Keeps the newest 10,000 keys.
+ * Thread-safe.
+ */
+final class FailedAttemptCounter {
+    private static final Duration FIRST = Duration.ofSeconds(15);
+    private static final Duration LONGEST = Duration.ofMinutes(5);
+    private static final Duration FORGOTTEN = Duration.ofHours(1);
+    private static final int KEYS = 10_000;
+
+    private record Count(int wrong, Instant last) {}
+
+    private final int free;
+    private final LinkedHashMap<String, Count> counts = new LinkedHashMap<>();
+
+    FailedAttemptCounter(int free) {
+        this.free = free;
+    }
+
+    /** Begins a try, and says how many wrong ones were before it. @throws Denied when it is too early; that does not count */
+    synchronized int begin(String key, Instant now) throws SignInDenied {
+        int wrong = wrong(key, now);
+        counts.putLast(key, new Count(wrong + 1, now));
+        if (counts.size() > KEYS) {
+            counts.pollFirstEntry();
+        }
+        return wrong;
+    }
+
+    /** The same without beginning one. */
+    synchronized int wrong(String key, Instant now) throws SignInDenied {
+        Count count = counts.getOrDefault(key, new Count(0, now));
+        Duration since = Duration.between(count.last(), now).abs();
+        int wrong = since.compareTo(FORGOTTEN) > 0 ? 0 : count.wrong();
+        if (wrong >= free) {
+            long pause =
+                    Math.min(LONGEST.toSeconds(), FIRST.toSeconds() << Math.min(wrong - free, 10));
+            if (since.toSeconds() < pause) {
+                throw new SignInDenied(
+                        "Too many wrong tries. Try again in "
+                                + (pause - since.toSeconds())
+                                + " s, or at another node.",
+                        true);
+            }
+        }
+        return wrong;
+    }
+
+    /** The last try was not wrong; earlier ones still count. */
+    synchronized void takeBack(String key) {
+        counts.computeIfPresent(
+                key, (_, c) -> c.wrong() == 1 ? null : new Count(c.wrong() - 1, c.last()));
+    }
+
+    synchronized void forget(String key) {
+        counts.remove(key);
+    }
+}

@@ -1,0 +1,104 @@
+package io.holdfast.node.signin;
+
+import com.nimbusds.oauth2.sdk.http.HTTPRequest;
+import io.holdfast.node.init.SsoConfig;
+import io.holdfast.transport.pki.Pem;
+import java.io.IOException;
+import java.net.ConnectException;
+import java.net.http.HttpClient;
+import java.net.http.HttpRequest;
+import java.net.http.HttpResponse;
+import java.security.GeneralSecurityException;
+import java.security.KeyStore;
+import java.security.cert.X509Certificate;
+import java.time.Duration;
+import java.util.concurrent.ExecutionException;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.TimeoutException;
+import javax.net.ssl.SSLContext;
+import javax.net.ssl.TrustManagerFactory;
+
+/** The HTTPS client for the single sign-on provider. Each answer is bounded in size and time; no redirect is followed. */
+final class OidcHttpClient implements AutoCloseable {
+    private static final Duration PATIENCE = Duration.ofSeconds(10);
+    private static final int MAX_BYTES = 256 << 10;
+
+    private final HttpClient http;
+
+    OidcHttpClient(SsoConfig provider) throws IOException {
+        HttpClient.Builder client = HttpClient.newBuilder().version(HttpClient.Version.HTTP_1_1);
+        if (!provider.authority().isEmpty()) {
+            client.sslContext(trusting(provider.authority()));
+        }
+        this.http = client.build();
+    }
+
+    private static SSLContext trusting(String authority) throws IOException {
+        try {
+            KeyStore anchors = KeyStore.getInstance(KeyStore.getDefaultType());
+            anchors.load(null, null);
+            for (X509Certificate certificate : Pem.certificates(authority)) {
+                anchors.setCertificateEntry("anchor" + anchors.size(), certificate);
+            }
+            TrustManagerFactory trust = TrustManagerFactory.getInstance("PKIX");
+            trust.init(anchors);
+            SSLContext context = SSLContext.getInstance("TLS");
+            context.init(null, trust.getTrustManagers(), null);
+            return context;
+        } catch (GeneralSecurityException e) {
+            throw new IOException("its authority cannot be used: " + e.getMessage(), e);
+        }
+    }
+
+    String get(String address) throws IOException {
+        return send(HttpRequest.newBuilder(SsoConfig.address(address)));
+    }
+
+    String get(String address, String accessToken) throws IOException {
+        if (!accessToken.matches("[!-~]+")) {
+            throw new IOException("its access token is malformed");
+        }
+        return send(
+                HttpRequest.newBuilder(SsoConfig.address(address))
+                        .header("Authorization", "Bearer " + accessToken));
+    }
+
+    /** Sends a request that Nimbus has built. Its own sender limits neither the size nor the total time of a response. */
+    String post(HTTPRequest form) throws IOException {
+        HttpRequest.Builder request = HttpRequest.newBuilder(form.getURI());
+        form.getHeaderMap().forEach((name, values) -> request.header(name, values.getFirst()));
+        return send(request.POST(HttpRequest.BodyPublishers.ofString(form.getBody())));
+    }
+
+    private String send(HttpRequest.Builder request) throws IOException {
+        try {
+            HttpResponse<String> answer =
+                    http.sendAsync(
+                                    request.header("Accept", "application/json").build(),
+                                    HttpResponse.BodyHandlers.limiting(
+                                            HttpResponse.BodyHandlers.ofString(), MAX_BYTES))
+                            .get(PATIENCE.toSeconds(), TimeUnit.SECONDS);
+            if (answer.statusCode() != 200) {
+                throw new IOException(
+                        "it answers HTTP " + answer.statusCode() + " at " + answer.uri().getPath());
+            }
+            return answer.body();
+        } catch (ExecutionException e) {
+            throw new IOException(
+                    e.getCause() instanceof ConnectException
+                            ? "it is not reached"
+                            : com.google.common.base.Throwables.getRootCause(e).getMessage(),
+                    e);
+        } catch (TimeoutException e) {
+            throw new IOException("it has not answered for " + PATIENCE.toSeconds() + " s", e);
+        } catch (InterruptedException e) {
+            Thread.currentThread().interrupt();
+            throw new IOException("this node stops", e);
+        }
+    }
+
+    @Override
+    public void close() {
+        http.shutdownNow();
+    }
+}

@@ -1,0 +1,152 @@
+package io.holdfast.node.signin;
+
+import io.holdfast.common.DurableFile;
+import io.holdfast.node.api.ApiException;
+import io.holdfast.node.init.UserAccount;
+import io.holdfast.standard.Json;
+import java.io.IOException;
+import java.nio.charset.StandardCharsets;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.time.Instant;
+import java.time.InstantSource;
+import java.util.Map;
+import java.util.UUID;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.Semaphore;
+import java.util.concurrent.TimeUnit;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Prevents the reuse of single-use tokens. A mark counts at this node at once, and stays in a file until this node sees it in the
+ * record, by which it counts everywhere. Nobody waits for that. While nothing is owed, nothing runs. Thread-safe.
+ */
+final class ReplayGuard implements AutoCloseable {
+    private static final Logger LOG = LoggerFactory.getLogger(ReplayGuard.class);
+    private static final Duration AGAIN = Duration.ofSeconds(15);
+
+    private final Path file;
+    private final AccountStore accounts;
+    private final InstantSource clock;
+    private final Map<UUID, UsedTokenMarks> owed = new ConcurrentHashMap<>();
+    private final Semaphore news = new Semaphore(0);
+    private final Thread teller;
+
+    ReplayGuard(Path file, AccountStore accounts, InstantSource clock) {
+        this.file = file;
+        this.accounts = accounts;
+        this.clock = clock;
+        try {
+            if (Files.exists(file)) {
+                Json.parse(Files.readString(file))
+                        .view()
+                        .strings()
+                        .forEach((id, marks) ->
+                                owed.put(UUID.fromString(id), UsedTokenMarks.parse(marks)));
+            }
+        } catch (IOException | IllegalArgumentException e) {
+            LOG.warn(
+                    "{} cannot be read: sessions that were ended here while nobody led may go on until their time is over: {}",
+                    file,
+                    e.toString());
+        }
+        teller = Thread.ofVirtual().name("spent").start(this::run);
+    }
+
+    boolean has(UserAccount account, String mark) {
+        return owed(account).ends().containsKey(mark)
+                || accounts.account(account.id())
+                        .orElse(account)
+                        .field(UserAccount.SPENT)
+                        .contains(mark + ":");
+    }
+
+    /** Whether so much of an account is owed that it must not begin more. */
+    boolean isFull(UserAccount account) {
+        return owed(account).ends().size() >= UsedTokenMarks.MOST;
+    }
+
+    private UsedTokenMarks owed(UserAccount account) {
+        return owed.getOrDefault(account.id(), UsedTokenMarks.NONE);
+    }
+
+    /** Uses something up; false when it was already. */
+    synchronized boolean take(UserAccount account, String mark, Instant until) {
+        if (has(account, mark)) {
+            return false;
+        }
+        owed.merge(
+                account.id(),
+                new UsedTokenMarks(Map.of(mark, until.getEpochSecond())),
+                UsedTokenMarks::and);
+        save();
+        news.release();
+        return true;
+    }
+
+    private void run() {
+        try {
+            while (true) {
+                if (owed.isEmpty()) {
+                    news.acquire();
+                } else {
+                    var _ = news.tryAcquire(AGAIN.toSeconds(), TimeUnit.SECONDS);
+                }
+                tell();
+            }
+        } catch (InterruptedException e) {
+            Thread.currentThread().interrupt();
+        }
+    }
+
+    /** One try to bring into the record what is owed. */
+    void tell() {
+        forgetWhatIsKnown();
+        owed.forEach((account, marks) -> {
+            try {
+                accounts.spend(account, marks);
+            } catch (ApiException e) {
+                LOG.debug("What account {} has used up is told later: {}", account, e.getMessage());
+            }
+        });
+    }
+
+    private synchronized void forgetWhatIsKnown() {
+        Map<UUID, UsedTokenMarks> before = Map.copyOf(owed);
+        if (accounts.mbr().isPresent()) {
+            owed.replaceAll((id, marks) ->
+                    accounts.account(id)
+                            .map(a ->
+                                    marks.at(clock.instant())
+                                            .without(
+                                                    UsedTokenMarks.parse(
+                                                            a.field(UserAccount.SPENT))))
+                            .orElse(UsedTokenMarks.NONE));
+            owed.values().removeIf(UsedTokenMarks.NONE::equals);
+        }
+        if (!owed.equals(before)) {
+            save();
+        }
+    }
+
+    /** A full disk must keep nobody from signing in. */
+    private void save() {
+        Json.Builder all = Json.object();
+        owed.forEach((id, marks) -> all.put(id.toString(), marks.print()));
+        try {
+            DurableFile.writePrivate(file, all.build().print().getBytes(StandardCharsets.UTF_8));
+        } catch (IOException e) {
+            LOG.warn(
+                    "Ended sessions and used codes are in memory alone until the record has them: {}",
+                    e.toString());
+        }
+    }
+
+    @Override
+    public synchronized void close() {
+        owed.clear();
+        teller.interrupt();
+    }
+}

@@ -1,0 +1,251 @@
+package io.holdfast.node.signin;
+
+import io.holdfast.node.api.AccountView.Way;
+import io.holdfast.node.api.Audit;
+import io.holdfast.node.init.AccountSecrets;
+import io.holdfast.node.init.SealingKey;
+import io.holdfast.node.init.UserAccount;
+import io.holdfast.node.signin.SessionManager.Claim;
+import io.holdfast.standard.Deed;
+import io.holdfast.standard.Letters;
+import io.holdfast.web.page.SignInDenied;
+import java.net.InetAddress;
+import java.time.Duration;
+import java.time.Instant;
+import java.time.LocalTime;
+import java.time.ZoneOffset;
+import java.time.temporal.ChronoUnit;
+import java.util.Optional;
+
+/** Signs users in and out, and audits it. Asks no other node, and waits for no write. Thread-safe; blocks. */
+public final class SignInService {
+    /** For how long a browser is known as one that somebody has signed in with. */
+    public static final Duration KNOWN = Duration.ofDays(400);
+
+    private static final Duration FOR_CODE = Duration.ofMinutes(5);
+    private static final String HALF = "password was right";
+    private static final String LOG_IN = "log in";
+    private static final String STRANGER = "stranger";
+    private static final int LONGEST_NAME = 101;
+    private static final int FREE_AT_PORTAL = 20;
+
+    final SessionManager sessions;
+    final SignInThrottle throttle;
+    private final BrowserTokenSealer notes;
+    private final Audit audit;
+    final boolean atPortal;
+
+    /** At a portal, by name: the address is the portal's word, and a stolen one would name a new one each time. */
+    private final FailedAttemptCounter names = new FailedAttemptCounter(FREE_AT_PORTAL);
+
+    /** The same of names that nobody has, so that no answer tells them apart; apart, or they would push the others out. */
+    private final FailedAttemptCounter madeUp = new FailedAttemptCounter(FREE_AT_PORTAL);
+
+    /** By account: only who has its password can add to them. */
+    private final FailedAttemptCounter codes = new FailedAttemptCounter(SignInThrottle.FREE);
+
+    /** How far somebody has come. */
+    public sealed interface Step {}
+
+    /**
+     * Signed in.
+     *
+     * @param session the cookie of the session
+     * @param browser the cookie by which this browser's tries are counted apart from those of others at its address
+     */
+    public record SignedIn(String session, String browser) implements Step {}
+
+    /** The password was right; {@code ticket} comes back with a code. */
+    public record NeedsCode(String ticket) implements Step {}
+
+    /** Those of a node's console. */
+    public SignInService(SessionManager sessions, Audit audit) {
+        this(sessions, audit, false);
+    }
+
+    /** @param atPortal whether they let in data owners alone; else everybody but these */
+    SignInService(SessionManager sessions, Audit audit, boolean atPortal) {
+        this.atPortal = atPortal;
+        this.sessions = sessions;
+        this.notes = sessions.notes;
+        this.throttle = new SignInThrottle(notes.clock());
+        this.audit = audit;
+    }
+
+    /**
+     * Judges name and password. A name that nobody has takes as long, and gets the same answer.
+     *
+     * @param browser {@link SignedIn#browser} of an earlier time, or anything
+     */
+    public Step password(String typed, String password, InetAddress from, String browser)
+            throws SignInDenied {
+        requireRecord();
+        String name =
+                com.google.common.base.Ascii.truncate(
+                        typed.strip().transform(Letters::lower), LONGEST_NAME, "");
+        // A portal must not learn whether a password is an administrator's.
+        Optional<UserAccount> account =
+                sessions.register
+                        .account(name)
+                        .filter(a -> a.way().hasPassword() && (!atPortal || a.isOwner()));
+        Optional<String> known =
+                notes.read("browser of " + name, browser).map(note -> note.word(0));
+        String source = known.orElse(SignInThrottle.source(from));
+        try {
+            if (atPortal && known.isEmpty()) {
+                // What its own address may not try does not count against a name.
+                throttle.requireTurn(source, name);
+                var _ = (account.isPresent() ? names : madeUp).begin(name, notes.clock().instant());
+            }
+            SealingKey opener =
+                    opener(source, name, account, password)
+                            .orElseThrow(() -> new SignInDenied("Name and password do not match."));
+            UserAccount own = account.orElseThrow();
+            names.forget(name);
+            return own.way() == Way.PASSWORD
+                    ? admit(own, opener, "password")
+                    : new NeedsCode(
+                            notes.write(HALF, FOR_CODE, own.id().toString(), opener.print(), ""));
+        } catch (SignInDenied e) {
+            throw refused(account, e);
+        }
+    }
+
+    void requireRecord() throws SignInDenied {
+        if (sessions.register.mbr().isEmpty()) {
+            throw new SignInDenied(
+                    "This node has not received the cluster's record yet. Try again in some seconds, or at another node.");
+        }
+    }
+
+    Optional<SealingKey> opener(
+            String source, String name, Optional<UserAccount> account, String password)
+            throws SignInDenied {
+        String salt = account.map(a -> a.field(UserAccount.DETAIL)).orElseGet(notes::fresh);
+        return throttle.attempt(
+                source,
+                name,
+                () -> {
+                    SealingKey brought = SealingKey.ofPassword(password, salt);
+                    return account.flatMap(a -> a.opener(brought));
+                });
+    }
+
+    /** Whether a code may still follow on a ticket. */
+    public boolean awaitsCode(String ticket) {
+        return half(ticket).isPresent();
+    }
+
+    private Optional<Claim> half(String ticket) {
+        return sessions.claim(HALF, ticket).filter(c -> factor(c).isPresent());
+    }
+
+    private static Optional<TotpFactor> factor(Claim claim) {
+        return claim.account()
+                .wallet(claim.opener())
+                .flatMap(AccountSecrets::factor)
+                .map(TotpFactor::new);
+    }
+
+    /** Judges the code that follows a right password. */
+    public SignedIn code(String ticket, String code) throws SignInDenied {
+        Claim half =
+                half(ticket)
+                        .orElseThrow(() -> new SignInDenied("That took too long. Sign in again."));
+        try {
+            boolean spare = useCode(half.account(), factor(half).orElseThrow(), code);
+            return admit(
+                    half.account(),
+                    half.opener(),
+                    spare ? "password and a spare code" : "password and code");
+        } catch (SignInDenied e) {
+            throw refused(Optional.of(half.account()), e);
+        }
+    }
+
+    /** Uses a code up, and says whether it was a spare one. */
+    boolean useCode(UserAccount account, TotpFactor factor, String code) throws SignInDenied {
+        Instant now = notes.clock().instant();
+        String salt = account.name() + " " + account.field(UserAccount.DETAIL);
+        var _ = codes.begin(salt, now);
+        TotpFactor.Use use =
+                factor.judge(code, now)
+                        .orElseThrow(() ->
+                                new SignInDenied(
+                                        "That code is wrong. If the next one is, too, a clock may be: at this node it is "
+                                                + LocalTime.ofInstant(now, ZoneOffset.UTC)
+                                                        .truncatedTo(ChronoUnit.SECONDS)
+                                                + " UTC."));
+        if (!sessions.spent.take(account, use.mark(), use.until())) {
+            throw new SignInDenied("That code was used already. Take the next one.");
+        }
+        codes.forget(salt);
+        return use.until().equals(UsedTokenMarks.NEVER);
+    }
+
+    void requireRightDoor(UserAccount account) throws SignInDenied {
+        if (account.isOwner() != atPortal) {
+            throw new SignInDenied(
+                    atPortal
+                            ? "The portal is for data owners alone."
+                            : "Data owners sign in at the portal, and not here.");
+        }
+    }
+
+    SignedIn admit(UserAccount account, SealingKey opener, String how) throws SignInDenied {
+        requireRightDoor(account);
+        if (sessions.spent.isFull(account)) {
+            throw new SignInDenied(
+                    "This account has signed in and out here too often today. Sign in at another node.");
+        }
+        SignedIn in = cookies(account, opener);
+        if (sessions.find(in.session()).isEmpty()) {
+            throw new SignInDenied(
+                    "The certificate of "
+                            + account.name()
+                            + " is revoked, or not valid now. An administrator sees why: holdfast user list");
+        }
+        note(account.name(), LOG_IN, Deed.Result.DONE, how);
+        return in;
+    }
+
+    SignedIn cookies(UserAccount account, SealingKey opener) {
+        return new SignedIn(
+                sessions.begin(account, opener),
+                notes.write("browser of " + account.name(), KNOWN, notes.fresh()));
+    }
+
+    /** The session of an API token. It cannot be guessed, so nothing is throttled. */
+    public Optional<UserSession> token(String text) {
+        Optional<Claim> claim = sessions.claim(Way.TOKEN, text);
+        Optional<UserSession> session = claim.flatMap(sessions::opened);
+        if (session.isEmpty()) {
+            note(
+                    claim.map(c -> c.account().name()).orElse(STRANGER),
+                    "use a token",
+                    Deed.Result.REFUSED,
+                    "It has ended, was revoked, or never was one.");
+        }
+        return session;
+    }
+
+    /** Signs out. */
+    public void out(UserSession session) {
+        sessions.end(session);
+        note(session.name(), "log out", Deed.Result.DONE, "");
+    }
+
+    /** Never notes a name that nobody has: it may be a password. */
+    SignInDenied refused(Optional<UserAccount> account, SignInDenied why) {
+        note(
+                account.map(UserAccount::name).orElse(STRANGER),
+                LOG_IN,
+                Deed.Result.REFUSED,
+                why.isEarly() ? "Too many tries." : why.getMessage());
+        return why;
+    }
+
+    void note(String who, String what, Deed.Result result, String detail) {
+        audit.note(new Deed(who, what, "", result, detail));
+    }
+}

@@ -1,0 +1,120 @@
+package io.holdfast.node.signin;
+
+import io.holdfast.web.page.SignInDenied;
+import java.net.InetAddress;
+import java.time.Duration;
+import java.time.InstantSource;
+import java.util.HexFormat;
+import java.util.List;
+import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.TimeUnit;
+import java.util.function.Supplier;
+import java.util.stream.Collectors;
+import java.util.stream.IntStream;
+
+/**
+ * Throttles password guessing without slowing other users. Wrong tries count against where they come from, never against a name alone:
+ * else a stranger could lock the operator out on the day of a disaster.
+ *
+ * <p>One password is hashed at a time, which bounds memory and processor. Known browsers take turns with all others, and those by
+ * network and then by address; a right password does not count as a turn. Thread-safe; blocks.
+ */
+final class SignInThrottle {
+    /** Wrong tries of one source at one name before it has to wait. */
+    static final int FREE = 5;
+
+    private static final int FREE_FOR_ALL_NAMES = 30;
+    private static final int MOST_WAITING = 64;
+    private static final Duration PATIENCE = Duration.ofSeconds(20);
+
+    private final FailedAttemptCounter byName = new FailedAttemptCounter(FREE);
+    private final FailedAttemptCounter bySource = new FailedAttemptCounter(FREE_FOR_ALL_NAMES);
+    private final FairQueue<CompletableFuture<Boolean>> line = new FairQueue<>();
+    private final InstantSource clock;
+    private boolean isHashing;
+
+    SignInThrottle(InstantSource clock) {
+        this.clock = clock;
+    }
+
+    /** The source of an address: of IPv6 its network, since everybody has a whole one. Two wider networks stand before it. */
+    static String source(InetAddress address) {
+        byte[] bytes = address.getAddress();
+        int own = Math.min(bytes.length, 8);
+        return IntStream.rangeClosed(own - 2, own)
+                .mapToObj(length -> HexFormat.of().formatHex(bytes, 0, length))
+                .collect(Collectors.joining("/"));
+    }
+
+    private static List<String> path(String source) {
+        return List.of(((source.contains("/") ? "new/" : "known/") + source).split("/", -1));
+    }
+
+    /** Tries a password; {@code guess} is empty for a wrong one. @throws Denied when it was not tried */
+    <T> Optional<T> attempt(String source, String name, Supplier<Optional<T>> guess)
+            throws SignInDenied {
+        String both = source + " " + name;
+        begin(source, both);
+        Optional<T> result = inTurn(path(source), guess);
+        if (result.isPresent()) {
+            byName.forget(both);
+            bySource.takeBack(source);
+            synchronized (this) {
+                line.forgive(path(source));
+            }
+        }
+        return result;
+    }
+
+    /** Counts nothing. @throws Denied when this source would have to wait */
+    void requireTurn(String source, String name) throws SignInDenied {
+        var _ = byName.wrong(source + " " + name, clock.instant());
+        var _ = bySource.wrong(source, clock.instant());
+    }
+
+    private synchronized void begin(String source, String both) throws SignInDenied {
+        var _ = byName.begin(both, clock.instant());
+        try {
+            var _ = bySource.begin(source, clock.instant());
+        } catch (SignInDenied e) {
+            byName.takeBack(both);
+            throw e;
+        }
+    }
+
+    /** Does work with Argon2id for somebody who is signed in, when it is its turn. */
+    <T> T hash(Supplier<T> work) throws SignInDenied {
+        return inTurn(path("signed in"), work);
+    }
+
+    private <T> T inTurn(List<String> path, Supplier<T> work) throws SignInDenied {
+        CompletableFuture<Boolean> turn = new CompletableFuture<>();
+        synchronized (this) {
+            line.add(turn, path);
+            if (!isHashing) {
+                handOn();
+            } else if (line.size() > MOST_WAITING) {
+                line.ofLargest().complete(false);
+            }
+        }
+        if (!turn.completeOnTimeout(false, PATIENCE.toSeconds(), TimeUnit.SECONDS).join()) {
+            throw new SignInDenied(
+                    "Too many sign in at this node right now. Try again, or at another node.",
+                    true);
+        }
+        try {
+            return work.get();
+        } finally {
+            handOn();
+        }
+    }
+
+    /** Passes over those who have given up. */
+    private synchronized void handOn() {
+        isHashing = false;
+        while (!isHashing && line.size() > 0) {
+            isHashing = line.next().complete(true);
+        }
+    }
+}

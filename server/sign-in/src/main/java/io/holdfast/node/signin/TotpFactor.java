@@ -1,0 +1,108 @@
+package io.holdfast.node.signin;
+
+import com.google.common.hash.Hashing;
+import com.google.common.io.BaseEncoding;
+import io.holdfast.node.init.SealingKey;
+import io.holdfast.standard.Letters;
+import java.net.URLEncoder;
+import java.nio.ByteBuffer;
+import java.nio.charset.StandardCharsets;
+import java.security.MessageDigest;
+import java.time.Duration;
+import java.time.Instant;
+import java.util.Arrays;
+import java.util.List;
+import java.util.Locale;
+import java.util.Optional;
+import java.util.stream.IntStream;
+
+/**
+ * A second factor: the codes of an authenticator app (TOTP, RFC 6238, with SHA-1, 6 digits and 30 seconds, which every app knows), and
+ * eight spare codes for when the phone is lost. All are made of one seed, which the app never gets. Pure.
+ */
+public record TotpFactor(SealingKey seed) {
+    private static final int STEP_SECONDS = 30;
+    private static final int SPARES = 8;
+
+    /** By so much the clocks of nodes may differ; a used code is remembered that much longer. */
+    private static final Duration CLOCKS = Duration.ofMinutes(10);
+
+    /** A right code: the mark that uses it up, and for how long that counts. */
+    record Use(String mark, Instant until) {}
+
+    /** What is typed into an app that cannot scan. */
+    public String secret() {
+        return BaseEncoding.base32().encode(bytes("app", 20));
+    }
+
+    /** What an app scans. */
+    public String uri(String cluster, String name) {
+        String issuer =
+                URLEncoder.encode("Holdfast " + cluster, StandardCharsets.UTF_8)
+                        .replace("+", "%20");
+        return "otpauth://totp/"
+                + issuer
+                + ":"
+                + name
+                + "?secret="
+                + secret()
+                + "&issuer="
+                + issuer;
+    }
+
+    /** The spare codes; each has 60 bits. */
+    public List<String> spares() {
+        return IntStream.range(0, SPARES)
+                .mapToObj(i ->
+                        BaseEncoding.base32()
+                                .lowerCase()
+                                .withSeparator("-", 4)
+                                .encode(bytes("spare " + i, 10))
+                                .substring(0, 14))
+                .toList();
+    }
+
+    /** Judges what was typed: the app's code of now, or of one step before or after; or a spare code. */
+    Optional<Use> judge(String typed, Instant now) {
+        for (int off = -1; off <= 1; off++) {
+            long step = now.getEpochSecond() / STEP_SECONDS + off;
+            if (same(code(bytes("app", 20), step), typed)) {
+                return Optional.of(new Use(seed.mark("used step " + step), now.plus(CLOCKS)));
+            }
+        }
+        return spares().stream()
+                .filter(spare -> same(spare, typed))
+                .findFirst()
+                .map(spare -> new Use(mark(spare), UsedTokenMarks.NEVER));
+    }
+
+    String mark(String spare) {
+        return seed.mark("used spare " + spare);
+    }
+
+    /** RFC 4226, section 5.3. */
+    static String code(byte[] secret, long step) {
+        byte[] mac =
+                Hashing.hmacSha1(secret)
+                        .hashBytes(ByteBuffer.allocate(Long.BYTES).putLong(step).array())
+                        .asBytes();
+        int number = ByteBuffer.wrap(mac).getInt(mac[mac.length - 1] & 0xf) & Integer.MAX_VALUE;
+        return String.format(Locale.ROOT, "%06d", number % 1_000_000);
+    }
+
+    private byte[] bytes(String what, int count) {
+        return Arrays.copyOf(
+                Hashing.sha256().hashString(seed.mark(what), StandardCharsets.UTF_8).asBytes(),
+                count);
+    }
+
+    private static boolean same(String code, String typed) {
+        return MessageDigest.isEqual(bare(code), bare(typed));
+    }
+
+    private static byte[] bare(String code) {
+        return code.replaceAll("[\\s-]", "")
+                .transform(Letters::lower)
+                .getBytes(StandardCharsets.UTF_8);
+    }
+}

@@ -1,0 +1,85 @@
+package io.holdfast.node.signin;
+
+import io.holdfast.node.api.AccountView;
+import io.holdfast.node.client.RestClient;
+import io.holdfast.node.init.AccountSecrets;
+import io.holdfast.node.init.UserAccount;
+import io.holdfast.standard.Endpoint;
+import io.holdfast.standard.Mbr;
+import io.holdfast.standard.Rights;
+import io.holdfast.transport.auth.TlsIdentity;
+import io.holdfast.transport.tls.CertifiedRights;
+import io.holdfast.transport.tls.TlsMaterial;
+import java.net.http.HttpClient;
+import java.nio.file.Path;
+import java.time.Instant;
+import java.util.function.Supplier;
+
+/** A person who is signed in, or a token in use: the opened account. It is in memory alone. Thread-safe. */
+public final class UserSession {
+    final UserAccount account;
+    final AccountSecrets wallet;
+    final String mark;
+    final Mbr mbr;
+    final TlsMaterial tls;
+    private final Instant until;
+    private final Path context;
+    private final String csrf;
+    private final Rights rights;
+
+    /** The JDK ends it once this session is forgotten, and no call runs. */
+    private final Supplier<HttpClient> pool;
+
+    UserSession(
+            SessionManager.Claim claim,
+            AccountSecrets wallet,
+            TlsMaterial tls,
+            Mbr mbr,
+            Path context) {
+        this.account = claim.account();
+        this.mark = claim.mark();
+        this.until = claim.until();
+        this.csrf = claim.opener().mark("forms " + mark);
+        this.wallet = wallet;
+        this.tls = tls;
+        this.mbr = mbr;
+        this.context = context;
+        this.rights = CertifiedRights.orNone(tls.chain().getFirst());
+        this.pool = com.google.common.base.Suppliers.memoize(() -> TlsIdentity.pool(tls));
+    }
+
+    /** The account's name. */
+    public String name() {
+        return account.name();
+    }
+
+    /** What its certificate allows. */
+    public Rights rights() {
+        return rights;
+    }
+
+    /** What has opened it. */
+    public AccountView.Way way() {
+        return account.way();
+    }
+
+    /** When it ends by itself. */
+    public Instant until() {
+        return until;
+    }
+
+    /** The {@code context.json} of its operator's folder. */
+    public Path context() {
+        return context;
+    }
+
+    /** What its forms carry; the same at every node. */
+    public String csrf() {
+        return csrf;
+    }
+
+    /** Asks a node with this account's certificate, and signs with its key. */
+    public RestClient client(Endpoint rest) {
+        return RestClient.of(pool.get(), new TlsIdentity(tls), rest);
+    }
+}

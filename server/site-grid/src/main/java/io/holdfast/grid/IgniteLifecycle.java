@@ -1,0 +1,67 @@
+package io.holdfast.grid;
+
+import io.holdfast.storage.grid.ComputeGrid;
+import java.time.Duration;
+import java.util.concurrent.CountDownLatch;
+import java.util.function.Consumer;
+import org.apache.ignite.Ignite;
+import org.apache.ignite.Ignition;
+import org.apache.ignite.configuration.IgniteConfiguration;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/** Starts and stops one Ignite node on a separate thread, since either can hang. Thread-safe. */
+final class IgniteLifecycle implements AutoCloseable {
+    private static final Logger LOG = LoggerFactory.getLogger(IgniteLifecycle.class);
+    private static final Duration STOP = Duration.ofSeconds(8);
+
+    private final CountDownLatch over = new CountDownLatch(1);
+    private final Thread thread;
+    private volatile @Nullable Ignite node;
+
+    IgniteLifecycle(
+            IgniteConfiguration settings, ComputeGrid.Answers answers, Consumer<String> failed) {
+        thread =
+                Thread.ofPlatform()
+                        .name("grid-node")
+                        .daemon()
+                        .start(() -> run(settings, answers, failed));
+    }
+
+    private void run(
+            IgniteConfiguration settings, ComputeGrid.Answers answers, Consumer<String> failed) {
+        try (Ignite started = Ignition.start(settings)) {
+            started.cluster().nodeLocalMap().put(Question.ANSWERS, answers);
+            node = started;
+            over.await();
+        } catch (InterruptedException | RuntimeException e) {
+            Throwable cause = e;
+            while (cause.getCause() != null) {
+                cause = cause.getCause();
+            }
+            LOG.debug("The grid's node has ended", e);
+            failed.accept(cause.toString());
+        }
+    }
+
+    /** Null while it starts. */
+    @Nullable Ignite node() {
+        return node;
+    }
+
+    @Override
+    public void close() {
+        over.countDown();
+        if (node == null) {
+            thread.interrupt(); // Ignite then takes back what it has started
+        }
+        try {
+            if (!thread.join(STOP)) {
+                LOG.warn("The grid's node has not stopped yet. Its ports are closed all the same");
+            }
+        } catch (InterruptedException e) {
+            Thread.currentThread().interrupt();
+        }
+    }
+}

@@ -1,0 +1,61 @@
+package io.holdfast.storage.service;
+
+import io.grpc.Status;
+import io.grpc.StatusRuntimeException;
+import io.holdfast.chunk.ChunkId;
+import io.holdfast.chunk.ClientFrameScope;
+import io.holdfast.chunk.StoreException;
+import io.holdfast.transport.tls.PeerIdentity;
+import io.holdfast.transport.wire.RpcErrors;
+import java.io.IOException;
+import java.io.UncheckedIOException;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Wraps a store, and redacts its errors before an agent sees them. The store's own words name folder, bucket, pack and offset, and so tell
+ * where the cluster keeps its data. They go into the storage's log; the agent learns what
+ * kind of failure it was, and of which chunk.
+ */
+final class ErrorRedactor extends ClientFrameScope.ForwardingFrames {
+    private static final Logger log = LoggerFactory.getLogger(StorageService.class);
+    private static final String SEE = "; the log of the storage's node says more";
+
+    ErrorRedactor(ClientFrameScope.Frames lent) {
+        super(lent);
+    }
+
+    @Override
+    public byte[] read(ChunkId id) throws IOException {
+        try {
+            return super.read(id);
+        } catch (StoreException.Missing e) {
+            throw new StoreException.Missing("Chunk " + id + " is not in this store");
+        } catch (StoreException.Corrupt e) {
+            log.warn("{}", e.getMessage());
+            throw new StoreException.Corrupt("Chunk " + id + " is damaged in this store" + SEE);
+        }
+    }
+
+    /** {@link RpcErrors#fromHandler} for this peer. What is read for an agent must have passed {@link #read}. */
+    static StatusRuntimeException status(PeerIdentity peer, Throwable thrown) {
+        StatusRuntimeException whole = RpcErrors.fromHandler(thrown);
+        if (!peer.role().equals(PeerIdentity.AGENT)) {
+            return whole;
+        }
+        if (thrown instanceof StoreException.Full && thrown.getCause() != null) {
+            log.warn("{}", thrown.getMessage());
+            return RpcErrors.fromHandler(
+                    new StoreException.Full(
+                            "The storage has no space left, or can open no file" + SEE));
+        }
+        if (whole.getStatus().getCode() != Status.Code.UNKNOWN) {
+            return whole;
+        }
+        String what =
+                thrown instanceof IOException || thrown instanceof UncheckedIOException
+                        ? "The storage could not read or write: its disk or its bucket fails"
+                        : "The storage has met an error of its program";
+        return Status.UNKNOWN.withDescription(what + SEE).asRuntimeException();
+    }
+}

@@ -1,0 +1,423 @@
+package io.holdfast.storage.service;
+
+import io.grpc.StatusRuntimeException;
+import io.grpc.stub.ServerCallStreamObserver;
+import io.grpc.stub.StreamObserver;
+import io.holdfast.agent.proto.v1.OpenSessionRequest.Purpose;
+import io.holdfast.agent.proto.v1.PutReply;
+import io.holdfast.chunk.ChunkStore;
+import io.holdfast.chunk.Frame;
+import io.holdfast.chunk.FrameKind;
+import io.holdfast.chunk.PaddingFrame;
+import io.holdfast.chunk.StoreException;
+import io.holdfast.common.SecurityAlarms;
+import io.holdfast.storage.client.PooledPutRequest;
+import io.holdfast.storage.service.ClientBudget.Kind;
+import io.holdfast.transport.auth.RequestContextCheck;
+import io.holdfast.transport.tls.PeerIdentity;
+import io.holdfast.transport.wire.RpcErrors;
+import java.io.IOException;
+import java.util.Set;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.locks.Condition;
+import java.util.concurrent.locks.ReentrantLock;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Receives one stream of frames. The call's thread appends the frames of a request and only then asks for the
+ * next, so one request is in memory. A second thread syncs behind it and acknowledges: while one fsync runs, frames
+ * gather for the next. When too much of the sender is not yet durable, the stream waits for its own fsync.
+ *
+ * <p>However a stream ends, what it has appended is synced before its place is free for another one.
+ */
+final class FrameUploadHandler implements StreamObserver<PooledPutRequest> {
+    private static final Logger log = LoggerFactory.getLogger(StorageService.class);
+    private static final long GATHER_BYTES = 4 << 20;
+    private static final long GATHER_NANOS = TimeUnit.MILLISECONDS.toNanos(8);
+
+    /** What a frame counts for at least: an entry of an index, a place in memory, a part of an fsync. */
+    private static final int LEAST_BYTES = 4096;
+
+    /** Answers that may wait until the sender has room: each takes thirty times its bytes in memory. */
+    private static final int UNREAD_BYTES = 1024;
+
+    private static final Set<Purpose> PURPOSES = Set.of(Purpose.BACKUP, Purpose.REPLICATE);
+
+    private final ChunkStore store;
+    private final RequestContextCheck check;
+    private final SessionRegistry sessions;
+    private final SecurityAlarms alarms;
+    private final ClientBudget budget;
+    private final PeerIdentity peer;
+    private final boolean agent;
+    private final ServerCallStreamObserver<PutReply> replies;
+
+    private final ReentrantLock lock = new ReentrantLock();
+    private final Condition changed = lock.newCondition();
+    private SessionRegistry.@Nullable Use use;
+    private long appended;
+    private long durable;
+    private long told;
+
+    /** Of this stream; its budget is charged with them. */
+    private long unsyncedBytes;
+
+    private boolean halfClosed;
+    private boolean ended;
+    private boolean released;
+
+    /** The last frame that the store may have got. Of the call's thread alone. */
+    private long offered;
+
+    FrameUploadHandler(
+            ChunkStore store,
+            RequestContextCheck check,
+            SessionRegistry sessions,
+            SecurityAlarms alarms,
+            PeerIdentity peer,
+            ServerCallStreamObserver<PutReply> replies) {
+        this.store = store;
+        this.check = check;
+        this.sessions = sessions;
+        this.alarms = alarms;
+        this.budget = sessions.budgets.of(peer);
+        this.peer = peer;
+        this.agent = peer.role().equals(PeerIdentity.AGENT);
+        this.replies = replies;
+        replies.setOnCancelHandler(this::cancelled);
+        replies.setOnCloseHandler(this::end); // also after an Error
+        replies.setOnReadyThreshold(UNREAD_BYTES);
+        replies.setOnReadyHandler(this::tellIfRoom);
+        replies.disableAutoRequest();
+        replies.request(1);
+    }
+
+    @Override
+    public void onNext(PooledPutRequest frames) {
+        try {
+            take(frames);
+            frames.recycle(); // what is refused leaves nothing behind
+        } catch (IOException | RuntimeException e) {
+            syncRest();
+            fail(e);
+        }
+    }
+
+    private void take(PooledPutRequest frames) throws IOException {
+        if (!frames.malformed.isEmpty()) {
+            if (use != null) {
+                bar(use.session(), "A request is malformed: " + frames.malformed);
+            }
+            throw RpcErrors.refused(
+                    "PutRequest is malformed: " + frames.malformed, "Correct the sender");
+        }
+        SessionRegistry.Use current = use;
+        if (current == null) {
+            current = begin(frames);
+        }
+        SessionRegistry.Session session = current.session();
+        if (frames.sequence != appended + 1) {
+            throw RpcErrors.refused(
+                    "Frame has sequence number " + frames.sequence + ", expected " + (appended + 1),
+                    "Number the frames of a stream 1, 2, 3, ...");
+        }
+        requireFrames(session, frames);
+        long frameBytes = 0;
+        long bytes = 0;
+        for (int i = 0; i < frames.count(); i++) {
+            frameBytes += frames.length(i);
+            bytes += Math.max(LEAST_BYTES, frames.length(i));
+        }
+        awaitOwnSync(bytes);
+        if (session.ended()) {
+            throw SessionRegistry.ended(session.id);
+        }
+        session.send(bytes, frameBytes);
+        takeSpace(frames.count(), bytes);
+        budget.release(Kind.SERVER_TIME, frameBytes * RequestTimeThrottle.NANOS_PER_BYTE);
+        offered = appended + frames.count();
+        for (int i = 0; i < frames.count(); i++) {
+            session.store.append(frames.buffer, frames.offset(i), frames.length(i));
+        }
+        lock.lock();
+        try {
+            appended += frames.count();
+            chargeUnsynced(bytes);
+            changed.signalAll();
+            if (!ended) {
+                replies.request(1);
+            }
+        } finally {
+            lock.unlock();
+        }
+    }
+
+    /** While the sender has no budget for more unsynced bytes, each of its streams has one request in an fsync. */
+    private void awaitOwnSync(long bytes) {
+        lock.lock();
+        try {
+            while (!ended && unsyncedBytes > 0 && !budget.allows(Kind.UNSYNCED_BYTES, bytes)) {
+                changed.awaitUninterruptibly();
+            }
+        } finally {
+            lock.unlock();
+        }
+    }
+
+    /** Holds the lock. A stream that has ended has released all. */
+    private void chargeUnsynced(long bytes) {
+        if (!released) {
+            unsyncedBytes += bytes;
+            budget.charge(Kind.UNSYNCED_BYTES, bytes);
+        }
+    }
+
+    /** A client takes space from its budget; the other site's storage may take all but what the node itself needs. */
+    private void takeSpace(int frames, long bytes) throws StoreException.Full {
+        if (!agent) {
+            if (store.usage().roomBytes() < bytes) {
+                throw new StoreException.Full(
+                        "No space left on the storage's disk but what its node needs; see: holdfast"
+                                + " status");
+            }
+            return;
+        }
+        budget.acquire(Kind.INDEX_ENTRIES, frames);
+        try {
+            budget.acquire(Kind.STORED_BYTES, bytes);
+        } catch (StatusRuntimeException full) {
+            sessions.budgets.backupRefused(store.usage().freeBytes());
+            throw full;
+        }
+    }
+
+    /** Before the first of them is appended. No honest agent fails here, so one that does loses its job. */
+    private void requireFrames(SessionRegistry.Session session, PooledPutRequest frames)
+            throws StoreException.Corrupt {
+        for (int i = 0; i < frames.count(); i++) {
+            Frame.Header header;
+            try {
+                header = Frame.parse(frames.buffer, frames.offset(i), frames.length(i));
+                if (agent && PaddingFrame.is(header)) {
+                    // The other site would drop it, and never have this backup whole.
+                    throw new StoreException.Corrupt("Not a frame: its domain is that of filler");
+                }
+            } catch (StoreException.Corrupt e) {
+                bar(session, String.valueOf(e.getMessage()));
+                throw e;
+            }
+            if (header.kind() == FrameKind.PIECE) {
+                String what = "Frame " + (frames.sequence + i) + " is a PIECE";
+                bar(session, what);
+                throw RpcErrors.refused(what, "Send a PIECE by CommitPiece");
+            }
+        }
+    }
+
+    private void bar(SessionRegistry.Session session, String what) {
+        if (agent) {
+            alarms.raise(
+                    peer.uri(),
+                    SecurityAlarms.NO_FRAME,
+                    "Job %s of client %s is served no more by this storage. %s"
+                            .formatted(
+                                    sessions.bar(session),
+                                    session.ticket.getFields().getClientName(),
+                                    what));
+        }
+    }
+
+    /**
+     * For a stream that breaks off; in the call's thread, so nothing is appended meanwhile. Else a client could leave frames
+     * in the store's memory, stream after stream, that nobody syncs.
+     */
+    private void syncRest() {
+        if (offered <= durable()) {
+            return;
+        }
+        offered = 0;
+        try {
+            store.sync();
+        } catch (IOException | RuntimeException e) {
+            log.warn("Frames of a stream that broke off are not synced: {}", e.getMessage());
+        }
+    }
+
+    private long durable() {
+        lock.lock();
+        try {
+            return durable;
+        } finally {
+            lock.unlock();
+        }
+    }
+
+    /** The first message says whose stream this is. Chunks are welcome in any epoch. */
+    private SessionRegistry.Use begin(PooledPutRequest frames) {
+        if (frames.context == null) {
+            throw RpcErrors.refused(
+                    "The first PutRequest of a stream has no context",
+                    "Send context and session in the first message");
+        }
+        check.acceptStale(frames.context);
+        SessionRegistry.Use begun = sessions.use(frames.session, peer, PURPOSES);
+        try {
+            budget.acquire(Kind.WRITE_STREAMS, 1);
+        } catch (RuntimeException e) {
+            begun.close();
+            throw e;
+        }
+        lock.lock();
+        try {
+            use = begun;
+            if (ended) {
+                release();
+            } else {
+                Thread.ofVirtual().name("put-sync").start(() -> syncAll(begun.session()));
+            }
+        } finally {
+            lock.unlock();
+        }
+        return begun;
+    }
+
+    @Override
+    public void onError(Throwable why) {
+        cancelled();
+    }
+
+    private void cancelled() {
+        syncRest();
+        end();
+    }
+
+    @Override
+    public void onCompleted() {
+        lock.lock();
+        try {
+            halfClosed = true;
+            if (use == null && !ended) {
+                ended = true;
+                replies.onCompleted(); // a stream without frames
+            }
+            changed.signalAll();
+        } finally {
+            lock.unlock();
+        }
+    }
+
+    private void syncAll(SessionRegistry.Session session) {
+        try {
+            while (awaitWork()) {
+                syncOnce(session);
+            }
+        } catch (IOException | RuntimeException e) {
+            fail(e);
+        } catch (InterruptedException e) {
+            fail(e);
+            Thread.currentThread().interrupt();
+        } finally {
+            end();
+        }
+    }
+
+    /** Waits until there is enough to sync; false at the end of the stream. */
+    private boolean awaitWork() throws InterruptedException {
+        lock.lock();
+        try {
+            while (!ended && appended == durable && !halfClosed) {
+                changed.await();
+            }
+            long nanos = GATHER_NANOS;
+            while (!ended && !halfClosed && unsyncedBytes < GATHER_BYTES && nanos > 0) {
+                nanos = changed.awaitNanos(nanos);
+            }
+            if (!ended && halfClosed && appended == durable) {
+                tell();
+                ended = true;
+                replies.onCompleted();
+            }
+            return !ended;
+        } finally {
+            lock.unlock();
+        }
+    }
+
+    private void syncOnce(SessionRegistry.Session session) throws IOException {
+        long target;
+        long bytes;
+        lock.lock();
+        try {
+            target = appended;
+            bytes = unsyncedBytes;
+        } finally {
+            lock.unlock();
+        }
+        store.sync();
+        sessions.weigh(session);
+        lock.lock();
+        try {
+            durable = target;
+            chargeUnsynced(-bytes);
+            changed.signalAll();
+            tellIfRoom();
+        } finally {
+            lock.unlock();
+        }
+    }
+
+    /** An answer says all that those before it would have said, so none is kept for a sender that does not read. */
+    private void tellIfRoom() {
+        lock.lock();
+        try {
+            if (!ended && replies.isReady()) {
+                tell();
+            }
+        } finally {
+            lock.unlock();
+        }
+    }
+
+    /** Holds the lock. */
+    private void tell() {
+        if (told < durable) {
+            told = durable;
+            replies.onNext(PutReply.newBuilder().setDurableSequence(told).build());
+        }
+    }
+
+    private void fail(Throwable thrown) {
+        lock.lock();
+        try {
+            if (!ended) {
+                replies.onError(ErrorRedactor.status(peer, thrown));
+            }
+            end();
+        } finally {
+            lock.unlock();
+        }
+    }
+
+    /** Ends the stream, whoever notices first. */
+    private void end() {
+        lock.lock();
+        try {
+            ended = true;
+            release();
+            changed.signalAll();
+        } finally {
+            lock.unlock();
+        }
+    }
+
+    private void release() {
+        if (use != null && !released) {
+            chargeUnsynced(-unsyncedBytes);
+            released = true;
+            use.close();
+            budget.release(Kind.WRITE_STREAMS, 1);
+        }
+    }
+}

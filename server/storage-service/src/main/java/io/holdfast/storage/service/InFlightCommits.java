@@ -1,0 +1,90 @@
+package io.holdfast.storage.service;
+
+import io.holdfast.agent.proto.v1.ErrorDetail;
+import io.holdfast.chunk.ChunkId;
+import io.holdfast.chunk.Frame;
+import io.holdfast.chunk.StoreException;
+import io.holdfast.transport.wire.RpcErrors;
+import java.io.IOException;
+import java.util.List;
+import java.util.Map;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.CountDownLatch;
+import java.util.concurrent.TimeUnit;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * The commits that a storage has under way, at most one of each piece. A client can make a manifest whose proof takes longer than
+ * the other site waits. That proof goes on; another one for each new request would slow it down until it never ends. Thread-safe.
+ */
+final class InFlightCommits {
+    private static final Logger log = LoggerFactory.getLogger(StorageService.class);
+    private static final int ROUNDS = 64;
+
+    /** The members of a pool ship the same piece at about the same time, and most proofs take less than this. */
+    private static final long PATIENCE_MILLIS = 500;
+
+    private final Map<ChunkId, CountDownLatch> underWay = new ConcurrentHashMap<>();
+
+    /**
+     * Makes a piece, or answers what it lacks.
+     *
+     * @throws io.grpc.StatusRuntimeException UNAVAILABLE while that is under way
+     */
+    List<ChunkId> commit(SessionScopedStore store, byte[] pieceFrame) throws IOException {
+        return alone(Frame.id(pieceFrame), () -> prove(store, pieceFrame));
+    }
+
+    /** Runs a commit, unless another one of that piece goes on. */
+    <B> B alone(ChunkId piece, StorageService.Call<B> commit) throws IOException {
+        CountDownLatch ended = new CountDownLatch(1);
+        if (!begin(piece, ended)) {
+            throw RpcErrors.status(
+                    ErrorDetail.Code.UNAVAILABLE,
+                    "The storage is still proving that piece " + piece + " is whole",
+                    "Ask again later",
+                    null);
+        }
+        try {
+            return commit.answer();
+        } finally {
+            underWay.remove(piece);
+            ended.countDown();
+        }
+    }
+
+    private boolean begin(ChunkId piece, CountDownLatch ended) {
+        long until = System.nanoTime() + TimeUnit.MILLISECONDS.toNanos(PATIENCE_MILLIS);
+        try {
+            CountDownLatch other = underWay.putIfAbsent(piece, ended);
+            while (other != null && other.await(until - System.nanoTime(), TimeUnit.NANOSECONDS)) {
+                other = underWay.putIfAbsent(piece, ended);
+            }
+            return other == null;
+        } catch (InterruptedException e) {
+            Thread.currentThread().interrupt();
+            return false;
+        }
+    }
+
+    /**
+     * A manifest node found damaged here counts as missing from then on, so asking again names it among what the sender
+     * has to give.
+     */
+    private static List<ChunkId> prove(SessionScopedStore store, byte[] frame) throws IOException {
+        String before = "";
+        for (int round = 1; ; round++) {
+            try {
+                return store.commit(frame);
+            } catch (StoreException.Corrupt e) {
+                String now = String.valueOf(e.getMessage());
+                if (round == ROUNDS || now.equals(before)) {
+                    throw e; // it is the piece that is wrong, and asking again changes nothing
+                }
+                log.warn("While a piece was proved: {}", now);
+                before = now;
+            }
+        }
+    }
+}

@@ -1,0 +1,109 @@
+package io.holdfast.storage.service;
+
+import com.google.protobuf.ByteString;
+import io.holdfast.agent.proto.v1.OpenSessionRequest.Purpose;
+import io.holdfast.agent.proto.v1.PieceFields;
+import io.holdfast.agent.proto.v1.TicketBody;
+import io.holdfast.chunk.Frame;
+import io.holdfast.chunk.FrameKind;
+import io.holdfast.chunk.PieceHeader;
+import io.holdfast.chunk.StoreException;
+import io.holdfast.common.SecurityAlarms;
+import io.holdfast.standard.CatalogRecord;
+import io.holdfast.transport.wire.RpcErrors;
+import io.holdfast.transport.wire.WireCodec;
+import java.util.Map;
+import java.util.Set;
+
+/** Checks that a frame to be committed is a PIECE, and for a backup the one that its ticket has ordered. Thread-safe. */
+final class PieceTicketCheck {
+    /** Free fields that an agent adds to those that were ordered. */
+    private static final Set<String> ADDED = Set.of("job", "files", "root");
+
+    /** Of a PIECE frame: what its agent adds to what was ordered, keys and counts. */
+    private static final int MAX_ADDED_BYTES = 8192;
+
+    private final SecurityAlarms alarms;
+
+    PieceTicketCheck(SecurityAlarms alarms) {
+        this.alarms = alarms;
+    }
+
+    /** Reads it, or refuses. */
+    PieceHeader requireFitting(ByteString frame, SessionRegistry.Session session) {
+        boolean backup = session.purpose == Purpose.BACKUP;
+        if (backup) {
+            requireSmall(frame.size(), session.ticket.getFields());
+        }
+        PieceHeader piece = requirePiece(frame.toByteArray());
+        if (backup) {
+            requireOrdered(piece, session);
+        }
+        return piece;
+    }
+
+    /** Before anything is parsed: a header says what was ordered, and little more. */
+    private static void requireSmall(int bytes, PieceFields ordered) {
+        int most = 2 * ordered.getSerializedSize() + MAX_ADDED_BYTES;
+        if (bytes > most) {
+            throw RpcErrors.refused(
+                    "The frame to commit has "
+                            + bytes
+                            + " bytes; a PIECE of this job has at most "
+                            + most,
+                    "Correct the sender");
+        }
+    }
+
+    /** Nobody commits in another's name: a piece says of itself what its ticket says. */
+    private void requireOrdered(PieceHeader piece, SessionRegistry.Session session) {
+        TicketBody ticket = session.ticket;
+        PieceFields fields = ticket.getFields();
+        CatalogRecord record = piece.record();
+        boolean ordered =
+                ticket.getPiece().equals(WireCodec.bytes(record.piece()))
+                        && ticket.getJob().equals(WireCodec.bytes(piece.job()))
+                        && ticket.getDomain().equals(WireCodec.bytes(piece.domain()))
+                        && fields.getClient().equals(WireCodec.bytes(record.client()))
+                        && fields.getClientName().equals(record.clientName())
+                        && fields.getDataPiece().equals(record.dataPiece())
+                        && fields.getType().equals(record.type())
+                        && fields.getOwner().equals(record.owner())
+                        && fields.getLocation().equals(record.location())
+                        && fields.getBackupTimeMicros() == record.backupTimeMicros()
+                        && fields.getExpiryMicros() == record.expiryMicros()
+                        && fields.getOriginCatalog().equals(record.originCatalog())
+                        && isOrdered(record.optional(), fields.getOptionalMap());
+        if (!ordered) {
+            String message =
+                    "Refused piece "
+                            + record.piece()
+                            + " of client "
+                            + fields.getClientName()
+                            + " from "
+                            + session.peer
+                            + ": its ticket is for another piece";
+            alarms.raise(session.peer.uri(), SecurityAlarms.TICKET, message);
+            throw RpcErrors.refused(message, "Commit the piece as it was ordered");
+        }
+    }
+
+    /** Beside what was ordered there may be what only the agent knows. A lock, for one, is not its to set. */
+    private static boolean isOrdered(Map<String, String> optional, Map<String, String> ordered) {
+        return optional.entrySet().containsAll(ordered.entrySet())
+                && optional.keySet().stream()
+                        .allMatch(key -> ordered.containsKey(key) || ADDED.contains(key));
+    }
+
+    private static PieceHeader requirePiece(byte[] frame) {
+        try {
+            if (Frame.parse(frame, 0, frame.length).kind() == FrameKind.PIECE) {
+                return PieceHeader.parse(frame);
+            }
+        } catch (StoreException.Corrupt | IllegalArgumentException e) {
+            throw RpcErrors.refused(
+                    "The frame to commit was refused: " + e.getMessage(), "Send a PIECE frame");
+        }
+        throw RpcErrors.refused("The frame to commit is no PIECE", "Send other frames by Put");
+    }
+}

@@ -1,0 +1,74 @@
+package io.holdfast.storage.service;
+
+import io.grpc.Context;
+import io.grpc.Status;
+import io.holdfast.common.SecurityAlarms;
+import io.holdfast.storage.service.ClientBudget.Exclusive;
+import io.holdfast.storage.service.ClientBudget.Kind;
+import io.holdfast.transport.tls.PeerIdentity;
+import java.io.IOException;
+import java.util.concurrent.TimeUnit;
+import java.util.function.LongConsumer;
+
+/**
+ * Charges the time of a call to its client's budget, and throttles a client that has none left: a request of a few bytes can make a
+ * storage walk millions of nodes. Such a client is named by an alarm, and slowed only while other clients have sessions. It is never
+ * refused, since a very large honest client would then have no backup.
+ *
+ * @param pause returns after so many nanoseconds
+ */
+record RequestTimeThrottle(ClientBudgets budgets, SecurityAlarms alarms, LongConsumer pause) {
+    /** The most that one call is charged: an honest manifest may take an hour to walk, but not again and again. */
+    private static final long LONGEST_CALL_NANOS = TimeUnit.SECONDS.toNanos(30);
+
+    /** Below an agent's time-out. */
+    private static final long LONGEST_PAUSE_NANOS = TimeUnit.SECONDS.toNanos(5);
+
+    /** What a byte of a backup earns, for the lookups that come with it: a second for 100 MB. */
+    static final long NANOS_PER_BYTE = 10;
+
+    <B> B charged(PeerIdentity peer, StorageService.Call<B> call) throws IOException {
+        ClientBudget budget = budgets.of(peer);
+        if (!budget.isClient()) {
+            return call.answer();
+        }
+        if (budget.tryAcquire(Kind.SERVER_TIME, 0)) {
+            return timed(peer, budget, call, false);
+        }
+        return budget.exclusively(
+                Exclusive.THROTTLED_CALL,
+                () -> {
+                    if (Context.current().isCancelled()) {
+                        throw Status.CANCELLED.asRuntimeException();
+                    }
+                    return timed(peer, budget, call, true);
+                });
+    }
+
+    private <B> B timed(
+            PeerIdentity peer, ClientBudget budget, StorageService.Call<B> call, boolean throttled)
+            throws IOException {
+        long began = budgets.now();
+        long usedBefore = budget.used(Kind.SERVER_TIME);
+        try {
+            return call.answer();
+        } finally {
+            long took = budgets.now() - began;
+            long refilled = Math.max(0, usedBefore - budget.used(Kind.SERVER_TIME));
+            // What came back during a long call is taken again, or such calls would cost nothing.
+            budget.charge(
+                    Kind.SERVER_TIME,
+                    took <= LONGEST_CALL_NANOS ? took : LONGEST_CALL_NANOS + refilled);
+            if (!budget.allows(Kind.SERVER_TIME, 0) && budget.isAlarmDue()) {
+                alarms.raise(
+                        peer.uri(),
+                        SecurityAlarms.BUSY,
+                        budget.refusal(Kind.SERVER_TIME)
+                                + ". It is served one call at a time, and after other clients");
+            }
+            if (throttled && budgets.clientSessions() > budget.used(Kind.SESSIONS)) {
+                pause.accept(Math.min((budgets.limits.clients() - 1) * took, LONGEST_PAUSE_NANOS));
+            }
+        }
+    }
+}

@@ -1,0 +1,285 @@
+package io.holdfast.storage.service;
+
+import io.holdfast.chunk.ChunkId;
+import io.holdfast.chunk.ChunkStore;
+import io.holdfast.chunk.ClientFrameScope;
+import io.holdfast.chunk.Frame;
+import io.holdfast.chunk.FrameKind;
+import io.holdfast.chunk.FrameRepairer;
+import io.holdfast.chunk.PaddingFrame;
+import io.holdfast.chunk.PieceHeader;
+import io.holdfast.chunk.PoolShareProof;
+import java.io.IOException;
+import java.util.BitSet;
+import java.util.Collection;
+import java.util.List;
+import java.util.Optional;
+import java.util.UUID;
+import java.util.concurrent.locks.Lock;
+import java.util.function.Predicate;
+import org.jspecify.annotations.Nullable;
+
+/** A storage's store as one session may use it. Thread-safe. */
+interface SessionScopedStore {
+    /** Which of these pieces the session knows from now on; see {@link ClientFrameScope#add}. */
+    BitSet know(List<ChunkId> pieces) throws IOException;
+
+    /** Which of these the session lacks. */
+    BitSet missing(List<ChunkId> ids) throws IOException;
+
+    /** Takes a DATA or NODE frame, not durable yet. */
+    void append(byte[] frame, int offset, int length) throws IOException;
+
+    /** Makes a piece, or answers what it lacks. */
+    List<ChunkId> commit(byte[] pieceFrame) throws IOException;
+
+    /** A whole frame. */
+    byte[] read(ChunkId id) throws IOException;
+
+    /** In a pool: this member's part of the proof of a piece. */
+    PoolShareProof.Answer prove(ChunkId root, PoolShareProof.Request question) throws IOException;
+
+    /** In a pool: appends and syncs a PIECE frame that all members have proved. */
+    void keep(byte[] pieceFrame) throws IOException;
+
+    /** Whether a frame that the session has is one that every member of a pool keeps. */
+    boolean isShared(ChunkId id);
+
+    /** About how much memory a client's session takes. */
+    default long bytes() {
+        return 0;
+    }
+
+    /** Forgets all, since its session has ended: a stream that stays open must not keep that memory. */
+    default void forget(UUID session) {}
+
+    /** Says what will be read next. */
+    default void ahead(Collection<ChunkId> ids) throws IOException {}
+
+    private static boolean isShared(ClientFrameScope.Frames frames, ChunkId id) {
+        int number = frames.find(id);
+        return number >= 0 && frames.kind(number) != FrameKind.DATA;
+    }
+
+    /** For a node: everything that the store holds. */
+    static SessionScopedStore whole(ChunkStore store, UUID session) {
+        return new SessionScopedStore() {
+            @Override
+            public BitSet know(List<ChunkId> pieces) {
+                BitSet all = new BitSet();
+                all.set(0, pieces.size());
+                return all;
+            }
+
+            @Override
+            public BitSet missing(List<ChunkId> ids) throws IOException {
+                return store.missing(session, ids);
+            }
+
+            @Override
+            public void append(byte[] frame, int offset, int length) throws IOException {
+                if (!PaddingFrame.is(Frame.parse(frame, offset, length))) {
+                    var _ = store.append(session, frame, offset, length);
+                }
+            }
+
+            @Override
+            public List<ChunkId> commit(byte[] pieceFrame) throws IOException {
+                return store.commitPiece(session, pieceFrame);
+            }
+
+            @Override
+            public byte[] read(ChunkId id) throws IOException {
+                return store.read(id);
+            }
+
+            @Override
+            public PoolShareProof.Answer prove(ChunkId root, PoolShareProof.Request question)
+                    throws IOException {
+                store.sync();
+                return PoolShareProof.walk(root, store.frames(session), question);
+            }
+
+            @Override
+            public void keep(byte[] pieceFrame) throws IOException {
+                store.frames(session).appendPiece(pieceFrame);
+            }
+
+            @Override
+            public boolean isShared(ChunkId id) {
+                return SessionScopedStore.isShared(store.frames(session), id);
+            }
+        };
+    }
+
+    /**
+     * For a restore: what it reads, whoever has backed it up.
+     *
+     * @param pieces that its ticket names
+     * @param content false where their manifests are enough
+     * @param budget pays for what the store fetches for it, and keeps
+     */
+    static SessionScopedStore reading(
+            ChunkStore store,
+            UUID session,
+            List<ChunkId> pieces,
+            boolean content,
+            FrameRepairer.Budget budget,
+            Optional<Lock> pool) {
+        return new OfClient(
+                new ErrorRedactor(store.mendedFrames(session, budget)),
+                pieces,
+                List.of(),
+                _ -> false,
+                content,
+                pool);
+    }
+
+    /**
+     * For a backup: what it sent, and what the client's own pieces reach. It reads no content.
+     *
+     * @param client whose session this is
+     * @param pieces that its ticket names. Agents have told the cluster of them, so each is looked at, whose
+     *     it is
+     */
+    static SessionScopedStore writing(
+            ChunkStore store,
+            UUID session,
+            UUID client,
+            List<ChunkId> pieces,
+            FrameRepairer.Budget budget,
+            Optional<Lock> pool) {
+        return new OfClient(
+                new ErrorRedactor(store.mendedFrames(session, budget)),
+                List.of(),
+                pieces,
+                piece ->
+                        piece.record().client().equals(client) && store.pooling().mayBuildOn(piece),
+                false,
+                pool);
+    }
+
+    /** A client's view. Its pieces are looked at when the first question comes. */
+    final class OfClient implements SessionScopedStore {
+        /** So many frames that a member lacks are fetched with one question. */
+        private static final int AHEAD = 32;
+
+        private final ClientFrameScope.Frames frames;
+        private final Optional<Lock> pool;
+        private volatile ClientFrameScope view;
+        private volatile @Nullable UUID ended;
+        private final Predicate<PieceHeader> usable;
+        private final boolean content;
+        private List<ChunkId> named;
+
+        private OfClient(
+                ClientFrameScope.Frames frames,
+                List<ChunkId> pieces,
+                List<ChunkId> named,
+                Predicate<PieceHeader> usable,
+                boolean content,
+                Optional<Lock> pool) {
+            this.frames = new WhileOpen(frames);
+            this.view = new ClientFrameScope(this.frames, pieces, pool);
+            this.pool = pool;
+            this.named = named;
+            this.usable = usable;
+            this.content = content;
+        }
+
+        /** Ends a walk with its session: nobody weighs what it would go on pinning. */
+        private final class WhileOpen extends ClientFrameScope.ForwardingFrames {
+            WhileOpen(ClientFrameScope.Frames lent) {
+                super(lent);
+            }
+
+            @Override
+            public int number(ChunkId id) {
+                requireOpen();
+                return super.number(id);
+            }
+
+            @Override
+            public byte[] read(ChunkId id) throws IOException {
+                requireOpen();
+                return super.read(id);
+            }
+        }
+
+        private void requireOpen() {
+            UUID session = ended;
+            if (session != null) {
+                throw SessionRegistry.ended(session);
+            }
+        }
+
+        private synchronized ClientFrameScope view() throws IOException {
+            ClientFrameScope now = view;
+            requireOpen();
+            if (!named.isEmpty()) {
+                var _ = now.add(named, usable);
+                named = List.of();
+            }
+            return now;
+        }
+
+        @Override
+        public long bytes() {
+            return view.bytes();
+        }
+
+        @Override
+        public void forget(UUID session) {
+            ended = session;
+            view = new ClientFrameScope(frames, List.of(), pool);
+        }
+
+        @Override
+        public BitSet know(List<ChunkId> pieces) throws IOException {
+            return view().add(pieces, usable);
+        }
+
+        @Override
+        public BitSet missing(List<ChunkId> ids) throws IOException {
+            return view().missing(ids);
+        }
+
+        @Override
+        public void append(byte[] frame, int offset, int length) throws IOException {
+            view.append(frame, offset, length);
+        }
+
+        @Override
+        public List<ChunkId> commit(byte[] pieceFrame) throws IOException {
+            return view().commit(pieceFrame);
+        }
+
+        @Override
+        public byte[] read(ChunkId id) throws IOException {
+            return content ? view().read(id) : view().readManifest(id);
+        }
+
+        @Override
+        public PoolShareProof.Answer prove(ChunkId root, PoolShareProof.Request question)
+                throws IOException {
+            return view().prove(root, question);
+        }
+
+        @Override
+        public void keep(byte[] pieceFrame) throws IOException {
+            frames.appendPiece(pieceFrame);
+        }
+
+        @Override
+        public boolean isShared(ChunkId id) {
+            return SessionScopedStore.isShared(frames, id);
+        }
+
+        @Override
+        public void ahead(Collection<ChunkId> ids) throws IOException {
+            if (pool.isPresent() && content) {
+                view().ahead(ids.stream().limit(AHEAD).toList());
+            }
+        }
+    }
+}

@@ -1,0 +1,55 @@
+package io.holdfast.storage.service;
+
+import com.google.common.primitives.Longs;
+import java.util.Arrays;
+import java.util.concurrent.TimeUnit;
+
+/** A sum over a sliding window of days. Times are nanoseconds since 1970. Not thread-safe. */
+final class SlidingDailySum {
+    /** Deleting a flood takes nine days, and noticing it takes some more. */
+    static final int DAYS = 14;
+
+    private static final long DAY_NANOS = TimeUnit.DAYS.toNanos(1);
+
+    /** Today's count, then that of each day before. */
+    private final long[] days = new long[DAYS];
+
+    private long todayBegan;
+
+    SlidingDailySum(long now) {
+        this.todayBegan = now;
+    }
+
+    /** From what {@link #saved} has returned; further numbers are ignored. */
+    SlidingDailySum(long now, long[] saved) {
+        this(Math.min(now, saved[0]));
+        System.arraycopy(saved, 1, days, 0, DAYS);
+    }
+
+    /** When today began, then the count of each day. */
+    long[] saved() {
+        return Longs.concat(new long[] {todayBegan}, days);
+    }
+
+    /** Adds to today's count. */
+    void add(long now, long amount) {
+        advance(now);
+        days[0] += amount;
+    }
+
+    /** The sum of the newest days, today among them. */
+    long sum(long now, int newest) {
+        advance(now);
+        return Arrays.stream(days, 0, newest).sum();
+    }
+
+    private void advance(long now) {
+        long passed = (now - todayBegan) / DAY_NANOS;
+        if (passed > 0) {
+            int gone = (int) Math.min(passed, DAYS);
+            System.arraycopy(days, 0, days, gone, DAYS - gone);
+            Arrays.fill(days, 0, gone, 0);
+            todayBegan += passed * DAY_NANOS;
+        }
+    }
+}

@@ -1,0 +1,439 @@
+package io.holdfast.storage.service;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import io.grpc.ManagedChannel;
+import io.holdfast.agent.proto.v1.CollectorStatusReply;
+import io.holdfast.agent.proto.v1.ExplainReply;
+import io.holdfast.agent.proto.v1.ExplainRequest;
+import io.holdfast.agent.proto.v1.FateGroup;
+import io.holdfast.agent.proto.v1.GcOrder;
+import io.holdfast.agent.proto.v1.GcStanding;
+import io.holdfast.chunk.ChunkId;
+import io.holdfast.chunk.EndedJobs;
+import io.holdfast.chunk.FrameRepairer;
+import io.holdfast.chunk.PieceHeader;
+import io.holdfast.chunk.folder.FolderChunkStore;
+import io.holdfast.chunk.gc.GcPlan;
+import io.holdfast.chunk.gc.GcState;
+import io.holdfast.chunk.gc.StoreVerifier;
+import io.holdfast.common.SecurityAlarms;
+import io.holdfast.standard.Endpoint;
+import io.holdfast.standard.Epoch;
+import io.holdfast.standard.Site;
+import io.holdfast.storage.client.GcClient;
+import io.holdfast.storage.client.StorageClient;
+import io.holdfast.storage.client.StorageSession;
+import io.holdfast.transport.epoch.EpochGuard;
+import io.holdfast.transport.tls.GrpcServerHost;
+import io.holdfast.transport.tls.GrpcTls;
+import io.holdfast.transport.tls.PeerIdentity;
+import io.holdfast.transport.tls.TestPki;
+import io.holdfast.transport.tls.TlsMaterial;
+import io.holdfast.transport.wire.RemoteException;
+import io.holdfast.transport.wire.WireCodec;
+import java.net.InetSocketAddress;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.time.InstantSource;
+import java.time.temporal.ChronoUnit;
+import java.util.ArrayList;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+import java.util.UUID;
+import java.util.concurrent.atomic.AtomicReference;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+
+/** Orders over the wire, to a folder whose collector has no grace. */
+class GcServiceTest {
+    private static final Epoch ONE = new Epoch(1, Site.LOCAL);
+    private static final Epoch TWO = new Epoch(2, Site.DR);
+    private static final SecurityAlarms NOBODY_TOLD = (_, _, _) -> {};
+    private static final UUID NOBODY = new UUID(7, 7);
+    private static final TestPki PKI = new TestPki();
+    private static final GcStanding CALM =
+            GcStanding.newBuilder().setSettled(true).setRole("STANDBY").build();
+
+    @TempDir Path folder;
+    private final List<AutoCloseable> open = new ArrayList<>();
+    private final AtomicReference<Epoch> epoch = new AtomicReference<>(ONE);
+    private final AtomicReference<GcService.Local> local =
+            new AtomicReference<>(new GcService.Local(true, "STANDBY", Set.of()));
+    private final Set<ChunkId> pieces = new HashSet<>();
+    private FolderChunkStore store;
+    private GrpcServerHost host;
+    private GcClient leader;
+
+    @BeforeEach
+    void start() throws Exception {
+        store =
+                FolderChunkStore.open(
+                        folder.resolve("store"),
+                        new FolderChunkStore.Options(
+                                1 << 20, new GcState.Config(Duration.ZERO, Duration.ofMinutes(5))));
+        open.add(store);
+        TlsMaterial tls = PKI.member(PeerIdentity.STORAGE, "s1");
+        EpochGuard guard = EpochGuard.create(folder.resolve("epoch"), ONE);
+        StoreVerifier verifier =
+                new StoreVerifier(
+                        store,
+                        new FrameRepairer(
+                                store, (_, _) -> {}, _ -> FrameRepairer.Budget.unlimited(store)),
+                        () -> Set.copyOf(pieces));
+        open.add(verifier);
+        StorageService storage =
+                new StorageService(store, guard, tls, Set::of, StorageLimits.DEFAULT, NOBODY_TOLD);
+        open.add(storage);
+        GcService collector =
+                new GcService(
+                        store,
+                        verifier,
+                        storage,
+                        guard,
+                        PKI.cluster,
+                        _ -> local.get(),
+                        InstantSource.system(),
+                        NOBODY_TOLD);
+        open.add(collector);
+        host =
+                GrpcServerHost.builder(tls)
+                        .listen(new InetSocketAddress("127.0.0.1", 0))
+                        .service(collector, GcService.ROLES)
+                        .service(storage, StorageService.ROLES)
+                        .start();
+        open.add(host::abort);
+        leader = new GcClient(channel(PeerIdentity.NODE), this::context);
+    }
+
+    private io.holdfast.agent.proto.v1.RequestContext context() {
+        return WireCodec.context(PKI.cluster, epoch.get());
+    }
+
+    private ManagedChannel channel(String role) {
+        ManagedChannel channel =
+                GrpcTls.channel(
+                        Endpoint.of("127.0.0.1", host.port()),
+                        PKI.member(role, "x"),
+                        Set.of(PeerIdentity.STORAGE));
+        open.add(channel::shutdownNow);
+        return channel;
+    }
+
+    @AfterEach
+    void stop() throws Exception {
+        for (AutoCloseable closeable : open.reversed()) {
+            closeable.close();
+        }
+    }
+
+    private ChunkId put(int seed) throws Exception {
+        TestFrames.Piece piece = TestFrames.piece(seed, 5, 500);
+        for (byte[] frame : piece.below()) {
+            store.append(NOBODY, frame, 0, frame.length);
+        }
+        assertThat(store.commitPiece(NOBODY, piece.header())).isEmpty();
+        store.release(NOBODY);
+        return TestFrames.id(piece.header());
+    }
+
+    private static GcOrder order() {
+        return order(0);
+    }
+
+    private static GcOrder order(long skewMillis) {
+        return GcOrder.newBuilder()
+                .setLeaderMicros(
+                        ChronoUnit.MICROS.between(
+                                java.time.Instant.EPOCH, InstantSource.system().instant()))
+                .setPeersSkewMillis(skewMillis)
+                .build();
+    }
+
+    private GcClient.Work mark(Set<ChunkId> expired) throws Exception {
+        return leader.mark(UUID.randomUUID(), order(), expired, EndedJobs.NONE).orElseThrow();
+    }
+
+    private GcClient.Work sweep(GcStanding standing) throws Exception {
+        return leader.sweep(UUID.randomUUID(), order(), standing).orElseThrow();
+    }
+
+    @Test
+    void whatAJobLeftBehindGoesWithItsEnd() throws Exception {
+        ChunkId left = put(1);
+        ChunkId reported = put(2);
+        EndedJobs ended =
+                new EndedJobs(
+                        Map.of(
+                                new UUID(8, 1),
+                                Optional.empty(),
+                                new UUID(8, 2),
+                                Optional.of(reported)));
+        var first = leader.mark(UUID.randomUUID(), order(), Set.of(), ended).orElseThrow();
+        assertThat(first.frames()).isEqualTo(7);
+        List<ExplainReply> lines = new ArrayList<>();
+        leader.explain(
+                ExplainRequest.newBuilder()
+                        .setOrder(order())
+                        .setStanding(CALM)
+                        .setUnknown(FateGroup.newBuilder().setStays(true).setReason("unknown"))
+                        .addAllEnded(GcClient.proto(ended)),
+                lines::add);
+        assertThat(lines.stream().filter(ExplainReply::hasPiece).map(l -> l.getPiece().getStays()))
+                .containsExactlyInAnyOrder(true, false);
+        assertThat(store.holds(left)).isTrue();
+    }
+
+    @Test
+    void aDryRunHearsWhoIsRevoked() throws Exception {
+        TestFrames.Piece piece = TestFrames.piece(1, 5, 500);
+        PieceHeader whole = PieceHeader.parse(piece.header());
+        for (byte[] frame : piece.below()) {
+            store.append(NOBODY, frame, 0, frame.length);
+        }
+        PieceHeader part =
+                new PieceHeader(
+                        whole.record(),
+                        whole.job(),
+                        true,
+                        whole.domain(),
+                        whole.chunking(),
+                        whole.root(),
+                        whole.keyEpoch(),
+                        whole.recovery(),
+                        whole.rootKey());
+        assertThat(store.commitPiece(NOBODY, part.frame())).isEmpty();
+        store.release(NOBODY);
+        EndedJobs ended = new EndedJobs(Map.of(), Map.of(TestFrames.CLIENT, Long.MAX_VALUE));
+        List<ExplainReply> lines = new ArrayList<>();
+        leader.explain(
+                ExplainRequest.newBuilder()
+                        .setOrder(order())
+                        .setStanding(CALM)
+                        .addAllRevoked(GcClient.revoked(ended)),
+                lines::add);
+        assertThat(lines.stream().filter(ExplainReply::hasPiece).map(l -> l.getPiece().getReason()))
+                .containsExactly(GcPlan.Fate.NOBODYS.reason());
+    }
+
+    @Test
+    void whatTwoMarksFindGoesAndTheRestStays() throws Exception {
+        ChunkId gone = put(1);
+        ChunkId stays = put(2);
+        GcClient.Work first = mark(Set.of(gone));
+        assertThat(first.outcome()).isEqualTo("DONE");
+        assertThat(first.frames()).isEqualTo(7);
+        assertThat(sweep(CALM).outcome()).isEqualTo("WAITS");
+        UUID run = UUID.randomUUID();
+        assertThat(leader.mark(run, order(), Set.of(gone), EndedJobs.NONE).orElseThrow().frames())
+                .isZero();
+        CollectorStatusReply status = leader.status(List.of(gone, stays));
+        assertThat(GcClient.last(status).map(GcClient.Work::run)).contains(run);
+        assertThat(WireCodec.bits(status.getHeld()).cardinality()).isEqualTo(2);
+        assertThat(status.getRunsList()).singleElement().matches(r -> r.getConfirmedBy() > 0);
+        GcClient.Work swept = sweep(CALM);
+        assertThat(swept.outcome()).isEqualTo("DONE");
+        assertThat(swept.frames()).isEqualTo(7);
+        assertThat(swept.bytes()).isEqualTo(first.bytes());
+        assertThat(WireCodec.bits(leader.status(List.of(gone, stays)).getHeld()))
+                .isEqualTo(java.util.BitSet.valueOf(new long[] {2}));
+    }
+
+    @Test
+    void aStoreIsReadThroughAndSaysWhatItLacks() throws Exception {
+        ChunkId here = put(1);
+        ChunkId gone = ChunkId.of(new byte[32]);
+        pieces.addAll(Set.of(here, gone));
+
+        StoreVerifier.Progress all = verify(List.of());
+        assertThat(all.problem()).isEmpty();
+        assertThat(all.frames()).isEqualTo(7);
+        assertThat(all.bytes()).isEqualTo(all.allBytes()).isPositive();
+        assertThat(all.left()).isEqualTo(1);
+        assertThat(all.pieces()).containsExactly(gone);
+
+        assertThat(verify(List.of(here)).left()).isZero();
+    }
+
+    private StoreVerifier.Progress verify(List<ChunkId> asked) throws Exception {
+        UUID run = UUID.randomUUID();
+        StoreVerifier.Progress progress = leader.verify(run, asked, false);
+        while (!progress.ended()) {
+            Thread.sleep(2);
+            progress = leader.verify(run, asked, false);
+        }
+        return progress;
+    }
+
+    @Test
+    void anOrderOfALowerEpochIsRefused() throws Exception {
+        ChunkId gone = put(1);
+        mark(Set.of(gone));
+        mark(Set.of(gone));
+        epoch.set(TWO);
+        leader.status(List.of());
+        epoch.set(ONE);
+        for (var stale :
+                List.<org.assertj.core.api.ThrowableAssert.ThrowingCallable>of(
+                        () -> mark(Set.of(gone)), () -> sweep(CALM))) {
+            assertThatThrownBy(stale)
+                    .isInstanceOfSatisfying(
+                            RemoteException.Refused.class,
+                            e -> assertThat(e.maxEpoch()).isEqualTo(Optional.of(TWO)));
+        }
+        assertThat(store.holds(gone)).isTrue();
+        // In the new epoch the fossils of the old one count anew.
+        epoch.set(TWO);
+        assertThat(sweep(CALM).outcome()).isEqualTo("WAITS");
+    }
+
+    @Test
+    void onlyNodesOrder() {
+        GcClient agent = new GcClient(channel(PeerIdentity.AGENT), this::context);
+        assertThatThrownBy(() -> agent.mark(UUID.randomUUID(), order(), Set.of(), EndedJobs.NONE))
+                .isInstanceOf(RemoteException.Refused.class);
+    }
+
+    @Test
+    void whatTheNodeKnowsOfItsSiteFreezesTheSweep() throws Exception {
+        ChunkId gone = put(1);
+        mark(Set.of(gone));
+        mark(Set.of(gone));
+        local.set(new GcService.Local(false, "RECONCILING", Set.of()));
+        assertThat(sweep(CALM).reasons()).singleElement().asString().contains("RECONCILING");
+        local.set(new GcService.Local(true, "STANDBY", Set.of("a rehearsal")));
+        assertThat(sweep(CALM).reasons()).singleElement().asString().contains("a rehearsal");
+        local.set(new GcService.Local(true, "STANDBY", Set.of()));
+        assertThat(sweep(CALM.toBuilder().setForced(true).build()).outcome()).isEqualTo("REFUSED");
+        assertThat(store.holds(gone)).isTrue();
+        assertThat(sweep(CALM).outcome()).isEqualTo("DONE");
+    }
+
+    @Test
+    void clocksThatDisagreeAreRefused() throws Exception {
+        put(1);
+        assertThat(
+                        leader.mark(UUID.randomUUID(), order(600_000), Set.of(), EndedJobs.NONE)
+                                .orElseThrow()
+                                .reasons())
+                .singleElement()
+                .asString()
+                .contains("clocks");
+    }
+
+    @Test
+    void aRestoreUnderWayIsAwaited() throws Exception {
+        ChunkId gone = put(1);
+        StorageClient reader =
+                new StorageClient(
+                        channel(PeerIdentity.STORAGE),
+                        this::context,
+                        StorageClient.Options.DEFAULT);
+        StorageSession session = reader.replicate(UUID.randomUUID());
+        mark(Set.of(gone));
+        mark(Set.of(gone));
+        assertThat(sweep(CALM).reasons()).singleElement().asString().contains("sessions");
+        reader.closeSession(session);
+        mark(Set.of(gone));
+        assertThat(sweep(CALM).outcome()).isEqualTo("DONE");
+    }
+
+    @Test
+    void aStoreThatKnowsOfDamageProvesNothingUntilItIsRepaired() throws Exception {
+        TestFrames.Piece piece = TestFrames.piece(1, 5, 500);
+        for (byte[] below : piece.below()) {
+            store.append(NOBODY, below, 0, below.length);
+        }
+        assertThat(store.commitPiece(NOBODY, piece.header())).isEmpty();
+        assertThat(leader.status(List.of()).getSound()).isTrue();
+        byte[] frame = piece.chunks().getFirst();
+        spoil(frame);
+        assertThatThrownBy(() -> store.read(TestFrames.id(frame)))
+                .isInstanceOf(io.holdfast.chunk.StoreException.Corrupt.class);
+        assertThat(leader.status(List.of()).getSound()).isFalse();
+        assertThat(mark(Set.of()).outcome()).isEqualTo("FAILED");
+        store.append(NOBODY, frame, 0, frame.length);
+        store.sync();
+        store.release(NOBODY);
+        assertThat(leader.status(List.of()).getSound()).as("not walked yet").isFalse();
+        assertThat(mark(Set.of()).outcome()).isEqualTo("DONE");
+        assertThat(leader.status(List.of()).getSound()).isTrue();
+    }
+
+    /** Changes the last byte of a frame in whatever pack it is. */
+    private void spoil(byte[] frame) throws java.io.IOException {
+        String wanted = text(frame);
+        List<Path> files;
+        try (var all = java.nio.file.Files.walk(folder.resolve("store"))) {
+            files = all.filter(java.nio.file.Files::isRegularFile).toList();
+        }
+        int spoiled = 0;
+        for (Path file : files) {
+            byte[] bytes = java.nio.file.Files.readAllBytes(file);
+            int at = text(bytes).indexOf(wanted);
+            if (at >= 0) {
+                try (var in = new java.io.RandomAccessFile(file.toFile(), "rw")) {
+                    in.seek(at + frame.length - 1L);
+                    in.write(~frame[frame.length - 1]);
+                }
+                spoiled++;
+            }
+        }
+        assertThat(spoiled).isEqualTo(1);
+    }
+
+    private static String text(byte[] bytes) {
+        return new String(bytes, java.nio.charset.StandardCharsets.ISO_8859_1);
+    }
+
+    @Test
+    void aRepeatedOrderIsDoneOnce() throws Exception {
+        ChunkId gone = put(1);
+        UUID run = UUID.randomUUID();
+        var first = leader.mark(run, order(), Set.of(gone), EndedJobs.NONE);
+        assertThat(leader.mark(run, order(), Set.of(gone), EndedJobs.NONE)).isEqualTo(first);
+        assertThat(leader.status(List.of()).getRunsList())
+                .singleElement()
+                .matches(r -> r.getConfirmedBy() == 0);
+    }
+
+    @Test
+    void everyByteIsExplained() throws Exception {
+        ChunkId gone = put(1);
+        ChunkId stays = put(2);
+        put(3);
+        List<ExplainReply> lines = new ArrayList<>();
+        leader.explain(
+                ExplainRequest.newBuilder()
+                        .setOrder(order())
+                        .setStanding(CALM)
+                        .setUnknown(group(true, "no catalog knows it"))
+                        .addGroups(group(false, "expired", gone))
+                        .addGroups(group(true, "kept for P30D", stays)),
+                lines::add);
+        assertThat(lines.getFirst().getTotals().getFrames()).isEqualTo(21);
+        assertThat(
+                        lines.stream()
+                                .filter(ExplainReply::hasGroup)
+                                .mapToLong(l -> l.getGroup().getBytes())
+                                .sum())
+                .isEqualTo(lines.getFirst().getTotals().getBytes());
+        assertThat(lines.stream().filter(ExplainReply::hasPiece)).hasSize(3);
+        assertThat(lines.stream().filter(ExplainReply::hasGroup))
+                .anyMatch(l -> l.getGroup().getReason().contains("no catalog knows it"));
+    }
+
+    private static FateGroup group(boolean stays, String reason, ChunkId... ids) {
+        return FateGroup.newBuilder()
+                .setStays(stays)
+                .setReason(reason)
+                .setIds(WireCodec.bytes(List.of(ids)))
+                .build();
+    }
+}
