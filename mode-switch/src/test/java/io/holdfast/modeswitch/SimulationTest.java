@@ -36,7 +36,7 @@ class SimulationTest {
 
     @ParameterizedTest
     @EnumSource(names = {"SITES", "SITES_SMALL"})
-    void sitesComeAndGoInTheMidstOfIt(SimProfile profile) {
+    void invariantsHoldWhileSitesAreAddedAndRemoved(SimProfile profile) {
         int seeds = SEEDS / 4;
         SimCounts all = run(profile, 1, seeds);
         assertThat(all.sitesAdded).as("sites added").isGreaterThan(seeds / 10);
@@ -85,7 +85,7 @@ class SimulationTest {
 
     @ParameterizedTest
     @EnumSource
-    void norDoesAFreshOne(SimProfile profile) {
+    void noFreshSeedBreaksAnInvariant(SimProfile profile) {
         run(profile, new Random().nextLong(1L << 40), FRESH);
     }
 
@@ -187,7 +187,7 @@ class SimulationTest {
     }
 
     @Test
-    void aSeedIsARun() {
+    void aSeedDeterminesItsRun() {
         for (SimProfile profile : SimProfile.values()) {
             assertThat(Simulation.replay(7, profile, EnabledProtocolRules.ALL))
                     .isEqualTo(Simulation.replay(7, profile, EnabledProtocolRules.ALL));

@@ -87,7 +87,7 @@ class WriteAckRulesTest {
     }
 
     @Test
-    void wordsOfThePolicy() {
+    void policyNamesAreParsed() {
         for (AckPolicy policy : AckPolicy.values()) {
             assertThat(AckPolicy.ofWord(policy.word())).isEqualTo(policy);
         }

@@ -41,7 +41,7 @@ class BackupRulesTest {
     }
 
     @Test
-    void theyComeBackAsTheyWereWritten() {
+    void rulesRoundTrip() {
         assertThat(read(Map.of())).isEqualTo(BackupRules.NONE);
         BackupRules rules =
                 read(

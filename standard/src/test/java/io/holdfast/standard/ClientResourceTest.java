@@ -45,13 +45,13 @@ class ClientResourceTest {
     }
 
     @Test
-    void theyComeBackFromTheRecord() {
+    void sourcesRoundTripThroughTheResource() {
         ClientResource two = client("/home", "/etc");
         assertThat(ClientResource.of(two.toResource(new UUID(1, 2)))).isEqualTo(two);
     }
 
     @Test
-    void badOnesAreRefused() {
+    void badSourcesAreRefused() {
         assertThatThrownBy(() -> client("/home", "etc")).hasMessageContaining("absolute path");
         assertThatThrownBy(() -> client()).hasMessageContaining("0 paths");
         List<String> many = Collections.nCopies(3, "/" + "x".repeat(4_000));

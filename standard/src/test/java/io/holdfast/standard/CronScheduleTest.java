@@ -27,7 +27,7 @@ class CronScheduleTest {
         "'30 2 * * *',2026-10-25T02:30+02:00[Europe/Berlin],2026-10-26T02:30+01:00[Europe/Berlin]",
         "'*/15 * * * *',2026-10-25T02:45+02:00[Europe/Berlin],2026-10-25T02:00+01:00[Europe/Berlin]",
     })
-    void nextStart(String cron, String after, String expected) {
+    void computesTheNextStart(String cron, String after, String expected) {
         assertThat(CronSchedule.parse(cron).next(ZonedDateTime.parse(after)))
                 .isEqualTo(ZonedDateTime.parse(expected));
     }

@@ -18,7 +18,7 @@ class LettersTest {
     }
 
     @Test
-    void andIsNoHost() {
+    void aLongWordWithSigmasIsRefusedAsAHost() {
         assertThatThrownBy(() -> HostNames.canonical(WORD, "host", "", 0))
                 .hasMessageContaining("1 to 253 characters");
     }

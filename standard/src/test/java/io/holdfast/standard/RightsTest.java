@@ -11,7 +11,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 
 class RightsTest {
     @Test
-    void theyReadBackWhateverANameHolds() {
+    void rightsRoundTripWhateverANameHolds() {
         Rights rights =
                 new Rights(
                         List.of(

@@ -159,7 +159,7 @@ abstract class ClusterBackendContract {
     }
 
     @Test
-    void aLongLineIsCutAsAnyOther() throws Exception {
+    void aDelayedLinkCanBeCutLikeAnyOther() throws Exception {
         start();
         FaultAssumptions.orSkip(() -> {
             backend.delay(List.of("a"), List.of("b"), ONE_WAY);
@@ -260,7 +260,7 @@ abstract class ClusterBackendContract {
     }
 
     @Test
-    void aClockOfItsOwn() throws Exception {
+    void aMachineHasItsOwnClock() throws Exception {
         FaultAssumptions.orSkip(() -> {
             backend.ownClock("a");
             return true;

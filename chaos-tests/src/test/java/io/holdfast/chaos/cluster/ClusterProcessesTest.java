@@ -88,7 +88,7 @@ class ClusterProcessesTest {
     }
 
     @Test
-    void theLastLinesOfALog() throws Exception {
+    void returnsTheLastLinesOfALog() throws Exception {
         try (ClusterProcesses processes = processes()) {
             List<String> command = List.of("sh", "-c", "for i in 1 2 3 4; do echo line $i; done");
             processes.start("talker", command, folder).process().waitFor();

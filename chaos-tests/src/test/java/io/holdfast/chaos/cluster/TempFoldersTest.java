@@ -19,7 +19,7 @@ class TempFoldersTest {
     }
 
     @Test
-    void withoutAWishTheSystemsFolder() throws Exception {
+    void defaultsToTheSystemsFolder() throws Exception {
         Path systems = Path.of(System.getProperty("java.io.tmpdir")).toRealPath();
         assertThat(TempFolders.base(null)).isEqualTo(systems);
         assertThat(TempFolders.base(" ")).isEqualTo(systems);

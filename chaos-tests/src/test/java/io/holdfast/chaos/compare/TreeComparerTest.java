@@ -100,19 +100,19 @@ class TreeComparerTest {
     }
 
     @Test
-    void missingPath() throws Exception {
+    void missingPathIsReported() throws Exception {
         quietly(right, () -> Files.delete(right.resolve("big")));
         finds(Kind.MISSING, "big");
     }
 
     @Test
-    void extraPath() throws Exception {
+    void extraPathIsReported() throws Exception {
         quietly(right.resolve("sub"), () -> Files.createFile(right.resolve("sub/new")));
         finds(Kind.EXTRA, "sub/new");
     }
 
     @Test
-    void fileThatBecameFolder() throws Exception {
+    void fileThatBecameFolderIsReported() throws Exception {
         quietly(
                 right,
                 () -> {
@@ -123,7 +123,7 @@ class TreeComparerTest {
     }
 
     @Test
-    void oneFlippedBitOfTheSameSizeAndTime() throws Exception {
+    void oneFlippedBitOfTheSameSizeAndTimeIsReported() throws Exception {
         Path file = right.resolve("big");
         FileTime before = Files.getLastModifiedTime(file);
         try (RandomAccessFile bytes = new RandomAccessFile(file.toFile(), "rw")) {
@@ -135,21 +135,21 @@ class TreeComparerTest {
     }
 
     @Test
-    void mode() throws Exception {
+    void modeIsCompared() throws Exception {
         Files.setPosixFilePermissions(
                 right.resolve("sub/b.txt"), PosixFilePermissions.fromString("rwxr-x---"));
         finds(Kind.MODE, "sub/b.txt");
     }
 
     @Test
-    void modeOfTheRoot() throws Exception {
+    void modeOfTheRootIsCompared() throws Exception {
         Files.setPosixFilePermissions(right, PosixFilePermissions.fromString("rwx------"));
         Files.setPosixFilePermissions(left, PosixFilePermissions.fromString("rwxr-xr-x"));
         finds(Kind.MODE, ".");
     }
 
     @Test
-    void owner() throws Exception {
+    void ownerIsCompared() throws Exception {
         assumeTrue((int) Files.getAttribute(right, "unix:uid") == 0, "only root gives files away");
         Files.setAttribute(
                 right.resolve("sub/b.txt"), "unix:uid", 12345, LinkOption.NOFOLLOW_LINKS);
@@ -157,7 +157,7 @@ class TreeComparerTest {
     }
 
     @Test
-    void timeOfAFileByANanosecond() throws Exception {
+    void fileTimesAreComparedToTheNanosecond() throws Exception {
         Files.setLastModifiedTime(left.resolve("big"), DAY);
         Files.setLastModifiedTime(
                 right.resolve("big"), FileTime.from(DAY.toInstant().plusNanos(1)));
@@ -165,7 +165,7 @@ class TreeComparerTest {
     }
 
     @Test
-    void timeOfASymbolicLinkAndOfAFolder() throws Exception {
+    void timeOfASymbolicLinkAndOfAFolderIsCompared() throws Exception {
         Files.getFileAttributeView(
                         right.resolve("link"),
                         BasicFileAttributeView.class,
@@ -177,7 +177,7 @@ class TreeComparerTest {
     }
 
     @Test
-    void timeBefore1970() throws Exception {
+    void timeBefore1970IsCompared() throws Exception {
         FileTime old = FileTime.from(Instant.parse("1969-12-31T23:59:59.5Z"));
         Files.setLastModifiedTime(left.resolve("big"), old);
         Files.setLastModifiedTime(right.resolve("big"), old);
@@ -185,7 +185,7 @@ class TreeComparerTest {
     }
 
     @Test
-    void timeAfter2262() throws Exception {
+    void timeAfter2262IsCompared() throws Exception {
         run("touch", "-d", "2400-01-01 00:00:00 UTC", left.resolve("big").toString());
         run("touch", "-d", "2400-01-01 00:00:01 UTC", right.resolve("big").toString());
         finds(Kind.MTIME, "big");
@@ -198,13 +198,13 @@ class TreeComparerTest {
     }
 
     @Test
-    void flagsOfAFile() throws Exception {
+    void flagsOfAFileAreCompared() throws Exception {
         run("chattr", "+d", right.resolve("big").toString());
         finds(Kind.FLAGS, "big");
     }
 
     @Test
-    void targetOfASymbolicLink() throws Exception {
+    void targetOfASymbolicLinkIsCompared() throws Exception {
         BasicFileAttributeView view =
                 Files.getFileAttributeView(
                         left.resolve("link"),
@@ -226,7 +226,7 @@ class TreeComparerTest {
     }
 
     @Test
-    void hardLinkThatBecameACopy() throws Exception {
+    void hardLinkThatBecameACopyIsReported() throws Exception {
         Path copy = right.resolve("sub/deep/also-a");
         FileTime time = Files.getLastModifiedTime(copy);
         quietly(
@@ -250,7 +250,7 @@ class TreeComparerTest {
     }
 
     @Test
-    void valueOfAnExtendedAttribute() throws Exception {
+    void valueOfAnExtendedAttributeIsCompared() throws Exception {
         attribute(right.resolve("sub/b.txt"), "colour", "red");
         finds(Kind.XATTR, "sub/b.txt");
     }
@@ -262,7 +262,7 @@ class TreeComparerTest {
     }
 
     @Test
-    void namesThatAreNotText() throws Exception {
+    void namesThatAreNotTextAreCompared() throws Exception {
         Path odd = Path.of(URI.create(left.toUri() + "caf%E9%0A"));
         quietly(left, () -> Files.writeString(odd, "latin-1"));
         finds(Kind.MISSING, "caf\\xe9\\x0a");

@@ -43,7 +43,7 @@ class ConsoleStatesIT extends ConsoleFixture {
     private static final String SOURCE = "<marquee>";
 
     @Test
-    void aBadDayWithManyPeople() throws Throwable {
+    void theConsoleShowsFailuresToManyUsers() throws Throwable {
         judged(() -> {
             begin("", List.of("l1", "d1"));
             enter(LOCAL);

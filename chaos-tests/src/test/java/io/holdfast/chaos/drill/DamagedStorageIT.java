@@ -85,7 +85,7 @@ class DamagedStorageIT {
 
     @Test
     @Order(1)
-    void aFullDiskAtTheStorage() throws Exception {
+    void handlesAFullDiskAtTheStorage() throws Exception {
         DiskFull disk =
                 FaultAssumptions.orSkip(() -> {
                     DiskFull mounted = storeDisk;

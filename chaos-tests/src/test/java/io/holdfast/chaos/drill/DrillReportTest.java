@@ -111,7 +111,7 @@ class DrillReportTest {
     }
 
     @Test
-    void theJsonHasTheFieldsOfTheIssue() throws Exception {
+    void theJsonHasTheExpectedFields() throws Exception {
         DrillReport report = full();
         report.compared("at DR", same());
         JsonNode json =
@@ -187,7 +187,7 @@ class DrillReportTest {
     }
 
     @Test
-    void numbersAsPeopleReadThem() {
+    void formatsNumbersForPeople() {
         assertThat(UnitFormat.bytes(999)).isEqualTo("999 B");
         assertThat(UnitFormat.bytes(1_450_000)).isEqualTo("1.5 MB");
         assertThat(UnitFormat.bytes(999_960)).isEqualTo("1.0 MB");

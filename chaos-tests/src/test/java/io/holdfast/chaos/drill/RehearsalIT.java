@@ -515,7 +515,7 @@ class RehearsalIT {
 
     @Test
     @Order(6)
-    void aScheduleStartsIt() throws Exception {
+    void aScheduleStartsARehearsal() throws Exception {
         settle();
         int before = holdfast.rehearsals().size();
         cluster.says(0, "rehearse", "schedule", "often", "--cron", "* * * * *");

@@ -34,7 +34,7 @@ class ReturnIT {
     private static final long MISSING_BYTES = 80L << 20;
 
     @Test
-    void bothSitesWentOn() throws Exception {
+    void divergedSitesAreReconciled() throws Exception {
         try (SmallCluster cluster = new SmallCluster(23)) {
             CliDriver holdfast = cluster.holdfast;
             String both = cluster.local(90);

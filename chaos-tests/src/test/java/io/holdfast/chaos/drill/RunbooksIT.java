@@ -72,7 +72,7 @@ class RunbooksIT {
     /** One disk has all of the node: store, log and catalog. A backup fills it, and another program takes the rest. */
     @Test
     @Order(1)
-    void fullDisk() throws Exception {
+    void fullDiskRunbookWorks() throws Exception {
         Path dump = cluster.source.resolve("core.dump");
         try (DiskFull disk = smallDisk(300L << 20, 40L << 20)) {
             TreeMutator.writeRandom(dump, 150L << 20, 1);
@@ -90,7 +90,7 @@ class RunbooksIT {
 
     @Test
     @Order(2)
-    void lostStorage() throws Exception {
+    void lostStorageRunbookWorks() throws Exception {
         SmallCluster.deleteTree(cluster.launch.store("l1"));
         work("after-the-disk");
 
@@ -103,7 +103,7 @@ class RunbooksIT {
     /** A client and its stand-in have the same folder here, so it is emptied where the other machine's is meant. */
     @Test
     @Order(3)
-    void lostSite() throws Exception {
+    void lostSiteRunbookWorks() throws Exception {
         Path www = Files.createDirectory(cluster.folder.resolve("www"));
         Files.writeString(www.resolve("index.html"), "of a client without a stand-in");
         TreeDigest site = TreeDigest.of(www);
@@ -142,7 +142,7 @@ class RunbooksIT {
     /** First DR's, then local's: in the end no byte is on a disk that it was backed up to. */
     @Test
     @Order(4)
-    void lostNode() throws Exception {
+    void lostNodeRunbookWorks() throws Exception {
         burn("d1");
         page("lost-node.md").follow();
         assertStoresAreLevel();
@@ -158,7 +158,7 @@ class RunbooksIT {
 
     @Test
     @Order(5)
-    void lostLaptop() throws Exception {
+    void lostLaptopRunbookWorks() throws Exception {
         String settings = cluster.says(0, "export");
         Files.writeString(cluster.folder.resolve("cluster.yaml"), settings);
         Files.move(cluster.folder.resolve("laptop"), cluster.folder.resolve("thief"));
@@ -184,7 +184,7 @@ class RunbooksIT {
 
     @Test
     @Order(6)
-    void ransomware() throws Exception {
+    void ransomwareRunbookWorks() throws Exception {
         TreeDigest clean = work("the-day-before");
         protectedBackup();
         values.put("2026-03-01 23:00", Instant.now().toString());
@@ -213,7 +213,7 @@ class RunbooksIT {
     /** The thief's first backup fits, and his second takes all that the store gives him. */
     @Test
     @Order(7)
-    void stolenClient() throws Exception {
+    void stolenClientRunbookWorks() throws Exception {
         Path his = Files.createDirectory(cluster.folder.resolve("lap7"));
         cluster.says(0, "policy", "add", "unlocked", "--retention", "P35D");
         cluster.says(

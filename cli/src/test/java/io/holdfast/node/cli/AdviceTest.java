@@ -72,7 +72,7 @@ class AdviceTest {
     }
 
     @Test
-    void aWrongOneIsFound() {
+    void aWrongCommandIsDetected() {
         assertThat(problem("storage list)")).isEmpty();
         assertThat(problem("restore \u0001 --to CLIENT --target \u0001.")).isEmpty();
         assertThat(problem("status and the log of node \u0001")).isEmpty();

@@ -96,7 +96,7 @@ class LegacyFormatTest {
                 "verify-mbr --mbr @new/mbr.json --store @cl/nodes/d1/data/store",
                 "recover --mbr @new/mbr.json --store @cl/nodes/d1/data/store --dir @recovered --yes"
             })
-    void aCommandRefusesIt(String command) throws IOException {
+    void aCommandRefusesFormatOne(String command) throws IOException {
         assertThat(refusal(command)).contains("is of format 1, which this version");
     }
 
@@ -108,7 +108,7 @@ class LegacyFormatTest {
     }
 
     @Test
-    void theAgentRefusesIt() throws IOException {
+    void theAgentRefusesFormatOne() throws IOException {
         Map<Path, String> before = tree();
         ByteArrayOutputStream said = new ByteArrayOutputStream();
         PrintStream to = new PrintStream(said, true, StandardCharsets.UTF_8);

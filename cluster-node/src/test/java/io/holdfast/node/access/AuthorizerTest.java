@@ -148,7 +148,7 @@ class AuthorizerTest {
     }
 
     @Test
-    void norWithJobsOfLongPathsOrThatStayOpen() {
+    void longPathsAndOpenJobsCannotFillTheClusterState() {
         NodeApi bob = as("backup-operator,restore-operator");
         String path = "/" + "x".repeat(7_000);
         StateQueries record = fixture.cluster.lookup();
@@ -192,7 +192,7 @@ class AuthorizerTest {
                 "backup-operator|policy|month|retention|last 1|end sooner",
                 "dr-operator|client|www|owner|bob|change client"
             })
-    void noWriteLeadsUp(
+    void noWriteEscalatesPrivileges(
             String rights, String type, String name, String field, String value, String why) {
         ResourceView changed = fixture.view(type, name).with(field, value);
         fixture.assertForbidden(() -> as(rights).putResource(changed), why);

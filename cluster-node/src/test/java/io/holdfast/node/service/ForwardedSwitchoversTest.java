@@ -37,7 +37,7 @@ class ForwardedSwitchoversTest {
     }
 
     @Test
-    void itIsForgottenWhenTheLeaderRefuses() {
+    void aSwitchoverIsForgottenWhenTheLeaderRefuses() {
         assertThatThrownBy(() ->
                         sent.sendOn(
                                 operation,

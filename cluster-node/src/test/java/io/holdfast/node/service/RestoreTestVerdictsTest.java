@@ -191,7 +191,7 @@ class RestoreTestVerdictsTest {
     }
 
     @Test
-    void theOldestOfAClientGo() {
+    void theOldestVerdictsOfAClientAreDropped() {
         List<Resource> all =
                 IntStream.range(0, RestoreTestVerdicts.OF_A_CLIENT + 2)
                         .mapToObj(i -> verdict(ADA, TestCluster.CRIT, tested.plusSeconds(i), true))

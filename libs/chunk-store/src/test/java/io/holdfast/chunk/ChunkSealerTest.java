@@ -19,7 +19,7 @@ class ChunkSealerTest {
     private final FrameDecoder decoder = new FrameDecoder();
 
     @Test
-    void goldenFrames() throws Exception {
+    void framesMatchTheGoldenFiles() throws Exception {
         try (ChunkSealer sealer = Samples.sealer()) {
             byte[] plain = "Holdfast keeps what it took.\n".getBytes("US-ASCII");
             ChunkSealer.Sealed data = sealer.data(plain, 0, plain.length);

@@ -29,7 +29,7 @@ class ChunkerTest {
     }
 
     @Test
-    void goldenCutsOfASeededStream() throws Exception {
+    void cutsOfASeededStreamMatchTheGoldenFile() throws Exception {
         byte[] bytes = Samples.bytes(2026, 24 << 20);
         StringBuilder text = new StringBuilder();
         text.append("# chunk lengths of SplittableRandom(2026).nextBytes(24 MiB)\n");
@@ -43,7 +43,7 @@ class ChunkerTest {
     }
 
     @Test
-    void emptyAndTinyStreams() throws Exception {
+    void handlesEmptyAndTinyStreams() throws Exception {
         assertThat(lengths(SMALL, new byte[0])).isEmpty();
         assertThat(lengths(SMALL, new byte[1])).containsExactly(1);
         assertThat(lengths(SMALL, new byte[256])).containsExactly(256);

@@ -82,7 +82,7 @@ class FolderEntryEncodingTest {
     }
 
     @Test
-    void aHugeFolderHasNone() {
+    void aHugeFolderIsNotEncoded() {
         assertThat(FolderEntryEncoding.of(Collections.nCopies(10_000, folder(0).getFirst())))
                 .isEmpty();
     }

@@ -32,7 +32,7 @@ class KeySlotTest {
     }
 
     @Test
-    void goldenSlots() throws Exception {
+    void slotsMatchTheGoldenFiles() throws Exception {
         Golden.assertMatches("key-slot-key.hex", slot());
         assertThat(open(Golden.read("key-slot-key.hex"))).isEqualTo(SECRET);
         char[] passphrase = "correct horse – batterie".toCharArray();
@@ -81,7 +81,7 @@ class KeySlotTest {
     }
 
     @Test
-    void everySlotIsAnother() {
+    void noTwoSlotsAreEqual() {
         SecureRandom random = new SecureRandom();
         byte[] one = KeySlot.sealFor(HOLDER.getPublic(), Content.ROOT_KEY, SUBJECT, SECRET, random);
         byte[] two = KeySlot.sealFor(HOLDER.getPublic(), Content.ROOT_KEY, SUBJECT, SECRET, random);

@@ -236,7 +236,7 @@ class ManifestTest {
     }
 
     @Test
-    void goldenNodes() throws Exception {
+    void nodesMatchTheGoldenFiles() throws Exception {
         ManifestWriter writer = new ManifestWriter(nodes, TINY);
         Reference empty = writer.directory(List.of());
         Reference node = writer.directory(oneOfEach(empty).subList(0, 4));

@@ -13,7 +13,7 @@ class PieceHeaderTest {
     private static final Reference ROOT = Samples.reference(3);
 
     @Test
-    void goldenFrame() throws Exception {
+    void theFrameMatchesTheGoldenFile() throws Exception {
         PieceHeader piece = Samples.piece(ROOT);
         Golden.assertMatches("frame-piece.hex", piece.frame());
         assertThat(PieceHeader.parse(Golden.read("frame-piece.hex"))).isEqualTo(piece);

@@ -6,7 +6,7 @@ import org.junit.jupiter.api.Test;
 
 class LogSanitizerTest {
     @Test
-    void aCutLeavesNoHalfOfASign() {
+    void truncationSplitsNoCharacter() {
         assertThat(LogSanitizer.of("💾💾💾", 3)).isEqualTo("💾 ...");
     }
 }

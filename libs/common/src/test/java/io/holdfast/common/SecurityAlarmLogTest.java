@@ -38,7 +38,7 @@ final class SecurityAlarmLogTest {
     }
 
     @Test
-    void thoseOfSeveralNodesAreSummed() {
+    void alarmsOfSeveralNodesAreSummed() {
         Instant later = NOON.plusSeconds(5);
         var here =
                 new SecurityAlarmLog.Alarm("client evil", SecurityAlarms.TICKET, 2, NOON, "here");

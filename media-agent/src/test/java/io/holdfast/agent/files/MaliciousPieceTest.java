@@ -99,7 +99,7 @@ class MaliciousPieceTest {
     }
 
     @Test
-    void norOfAFolderThatIsChosen() throws IOException {
+    void nothingBesideTheSourcesIsWrittenFromAChosenFolder() throws IOException {
         Outcome included =
                 restore(
                         root,
@@ -132,7 +132,7 @@ class MaliciousPieceTest {
     }
 
     @Test
-    void norOfOneOfSeveralSources() throws Exception {
+    void noLinkReplacesOneOfSeveralSources() throws Exception {
         Path srv = Files.createDirectory(dir.resolve("srv"));
         Files.createDirectory(srv.resolve("a"));
         Files.writeString(srv.resolve("file"), "a source may be one");

@@ -84,7 +84,7 @@ class PushTest {
     // ---------------------------------------------------------------- the protocol
 
     @Test
-    void askedPushedAcknowledgedBackedUpAndRestored() throws Exception {
+    void aPushedMethodBacksUpAndRestores() throws Exception {
         Files.write(source.resolve("large"), TestTree.random(1, 6 << 20));
         Files.writeString(source.resolve("left.tmp"), "out");
         Files.setPosixFilePermissions(

@@ -281,13 +281,13 @@ class PoolCompromisedClientTest {
     }
 
     @Test
-    void theLastMemberCollectsInSpiteOfSuchAPiece() throws IOException {
+    void theLastMemberCollectsDespiteAHollowPiece() throws IOException {
         comeBackHollow();
         aloneCollects();
     }
 
     @Test
-    void andOfARevokedClientsBackupWhichItNamesUntilThen() throws IOException {
+    void theLastMemberReportsAHollowBackupAndCollectsAfterRevocation() throws IOException {
         comeBackHollow();
         pool.wish("a");
         pool.settle();

@@ -86,7 +86,7 @@ class PoolFaultTest {
     }
 
     @Test
-    void norWhenItHasTakenThatBackupWhileItWasLeaving() throws IOException {
+    void aSilentMemberIsNotRemovedWithABackupTakenWhileLeaving() throws IOException {
         become("a", "b");
         pool.at("b").kill();
         try (TestPool.Job job = pool.begin(piece, List.of())) {

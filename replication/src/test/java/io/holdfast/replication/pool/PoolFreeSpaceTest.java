@@ -168,7 +168,7 @@ class PoolFreeSpaceTest {
     }
 
     @Test
-    void soDoesOneUnderAHoldAndStatusSaysHowToGoOn() throws IOException {
+    void aPieceUnderAHoldKeepsAMemberAndStatusSaysHowToGoOn() throws IOException {
         b.diskBytes = 0;
         pool.held.add(withoutB(TestFrames.ofAnother(2, 30, 100)));
         pool.settle();

@@ -43,7 +43,7 @@ class PoolRestoreAbuseTest {
 
     /** An ordinary backup, evenly spread. He reads all of it at b, which fetches the shares of the others for him. */
     @Test
-    void hisReadsDoNotFillAMember() throws Exception {
+    void aClientsReadsDoNotFillAMember() throws Exception {
         pool.running().forEach(member -> member.diskBytes = 10_000_000);
         TestFrames.Piece his = TestFrames.ofAnother(1, 600, 20_000);
         pool.backUp(his);
@@ -106,7 +106,7 @@ class PoolRestoreAbuseTest {
     /** b has no room for him, and so lacks his piece. Each of his sessions there is told of 100,000 ids. */
     @Test
     @Tag("seldom")
-    void hisSessionsDoNotFillAMembersHeap() throws Exception {
+    void aClientsSessionsDoNotFillAMembersHeap() throws Exception {
         byte[] tiny = TestFrames.data(1, 0);
         List<byte[]> chunks = new ArrayList<>();
         List<byte[]> nodes = new ArrayList<>();

@@ -71,7 +71,7 @@ class SixNodesTest {
     }
 
     @Test
-    void votersOfBothSitesThenDrAlone() throws Exception {
+    void bothSitesVoteAndThenDrContinuesAlone() throws Exception {
         List<TestNode> local = new ArrayList<>();
         List<TestNode> dr = new ArrayList<>();
         for (int i = 1; i <= 3; i++) {

@@ -529,7 +529,7 @@ class FrameShipperTest {
     }
 
     @Test
-    void folderStoresOnBothEnds() throws Exception {
+    void shipsBetweenFolderStores() throws Exception {
         FolderChunkStore.Options packs = new FolderChunkStore.Options(1 << 20);
         FolderChunkStore from = FolderChunkStore.open(folder.resolve("from"), packs);
         open.add(from);

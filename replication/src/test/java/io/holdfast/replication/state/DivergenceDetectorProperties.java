@@ -282,7 +282,7 @@ class DivergenceDetectorProperties {
     }
 
     @Test
-    void fatesOfJobs() {
+    void classifiesDivergentJobs() {
         Line theirs = forkedLine();
         ClusterState ours = theirs.state;
         theirs.apply(Samples.completed(40));

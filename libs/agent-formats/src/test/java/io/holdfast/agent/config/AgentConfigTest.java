@@ -39,7 +39,7 @@ class AgentConfigTest {
     }
 
     @Test
-    void theLeastIsEnough() throws Exception {
+    void aMinimalFileIsAccepted() throws Exception {
         AgentConfig config =
                 AgentConfig.parse(
                         "{\"listen\":\"[::1]:1\",\"dataDir\":\"d\",\"identityDir\":\"i\"}",

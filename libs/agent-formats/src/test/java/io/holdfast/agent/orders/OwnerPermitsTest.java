@@ -120,7 +120,7 @@ class OwnerPermitsTest {
     }
 
     @Test
-    void oneThatNamesMoreThanTheNextIsWider() {
+    void aPermitThatNamesMoreThanTheNextIsWider() {
         Permit permit = OwnerPermits.make(BOTH, SIGNER);
         assertThat(OwnerPermits.isWider(permit, BOTH)).isFalse();
         assertThat(OwnerPermits.isWider(permit, Map.of(PAYROLL, keys(OWN)))).isTrue();

@@ -26,7 +26,7 @@ class DiskReadLimiterTest {
     }
 
     @Test
-    void andHoweverManyLookIntoAnIndexOnADisk() throws InterruptedException {
+    void virtualThreadsRunHoweverManyReadAnIndexOnDisk() throws InterruptedException {
         assertAllBegin(() -> {
             while (!answered) {
                 DiskReadLimiter.giveWayAfter(TimeUnit.MILLISECONDS.toNanos(8));

@@ -154,7 +154,7 @@ class FolderExplainTest {
     }
 
     @Test
-    void beforeASweep() throws Exception {
+    void explainsAStoreBeforeASweep() throws Exception {
         putBoth();
         markTwice();
         GcPlan plan = explain();
@@ -169,7 +169,7 @@ class FolderExplainTest {
     }
 
     @Test
-    void afterASweepAndAnotherOpening() throws Exception {
+    void explainsAStoreAfterASweepAndReopening() throws Exception {
         putBoth();
         markTwice();
         sweep();
@@ -224,7 +224,7 @@ class FolderExplainTest {
 
     /** A record whose header cannot be read is of no frame, and was not deleted. */
     @Test
-    void damageWithoutAFrame() throws Exception {
+    void damageWithoutAFrameIsExplained() throws Exception {
         store.close();
         open(ONE_PACK);
         putBoth();
@@ -240,7 +240,7 @@ class FolderExplainTest {
 
     /** What the index names beyond the end of a file is no byte of it. */
     @Test
-    void aPackThatLostItsEnd() throws Exception {
+    void aPackThatLostItsEndIsExplained() throws Exception {
         putBoth();
         store.close();
         byte[] bytes = Files.readAllBytes(pack(1));
@@ -250,7 +250,7 @@ class FolderExplainTest {
     }
 
     @Test
-    void aLostPack() throws Exception {
+    void aLostPackIsExplained() throws Exception {
         putBoth();
         store.close();
         Files.delete(pack(1));
@@ -260,7 +260,7 @@ class FolderExplainTest {
 
     /** The process dies after the indexes, and before the holes. */
     @Test
-    void aSweepCutShort() throws Exception {
+    void aSweepCutShortIsExplained() throws Exception {
         store.close();
         open(ONE_PACK);
         putBoth();
@@ -276,7 +276,7 @@ class FolderExplainTest {
     }
 
     @Test
-    void whatIsNotDurableYet() throws Exception {
+    void whatIsNotDurableYetIsExplained() throws Exception {
         putBoth();
         byte[] frame = Samples.pieceFrames(3, 1).getFirst();
         store.append(new UUID(9, 9), frame, 0, frame.length);
@@ -290,7 +290,7 @@ class FolderExplainTest {
     }
 
     @Test
-    void otherFiles() throws Exception {
+    void otherFilesAreExplained() throws Exception {
         putBoth();
         Files.write(folder.resolve("packs/0000000001.pack.tmp"), new byte[300]);
         Files.write(folder.resolve("STORE.tmp"), new byte[7]);

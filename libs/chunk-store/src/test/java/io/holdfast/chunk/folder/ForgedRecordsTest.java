@@ -87,7 +87,7 @@ class ForgedRecordsTest {
 
     @ParameterizedTest
     @EnumSource
-    void alsoWhenThePacksHeaderIsLostWithIt(Forgery forgery) throws IOException {
+    void forgedRecordsAreIgnoredWhenThePackHeaderIsLostToo(Forgery forgery) throws IOException {
         byte[] tail = store(forgery);
         Arrays.fill(tail, 0, FIRST_FRAME, (byte) 0);
         assertThat(openWith(tail)).containsExactly(Frame.id(before), Frame.id(after));

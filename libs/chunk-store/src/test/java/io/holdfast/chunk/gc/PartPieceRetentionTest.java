@@ -48,7 +48,7 @@ class PartPieceRetentionTest {
     }
 
     @Test
-    void aLaterOneOfItsJobEndsIt() {
+    void aLaterPartOfItsJobEndsAPartPiece() {
         PartPieceRetention parts = new PartPieceRetention(100 * DAY);
         parts.add(1, piece(1, "/a", 90, true));
         parts.add(2, piece(1, "/a", 90, true));
@@ -69,7 +69,7 @@ class PartPieceRetentionTest {
     }
 
     @Test
-    void aMonthEndsIt() {
+    void aPartPieceExpiresAfterAMonth() {
         PartPieceRetention parts = new PartPieceRetention(100 * DAY);
         parts.add(1, piece(1, "/a", 70, true));
         assertThat(isOver(parts)).isFalse();

@@ -97,7 +97,7 @@ class SiteRetentionPlanTest {
     }
 
     @Test
-    void thenDr() {
+    void aPieceExpiresAtDrWhenItsLongerRetentionEnds() {
         Piece gone = with(piece(1, 40, "P3D", "P30D"), false, false, LOCAL);
         assertThat(verdict(gone).expires()).isEqualTo(DR);
         assertThat(verdict(gone).action()).isEqualTo(Action.EXPIRE);

@@ -99,7 +99,7 @@ class FileCacheTest {
     }
 
     @Test
-    void oneFromBeforeBundlesIsUsed() throws Exception {
+    void aCacheFromBeforeBundlesIsUsed() throws Exception {
         Path file = dir.resolve("cache");
         String old =
                 """

@@ -12,7 +12,7 @@ class HardLinkIndexTest {
 
     /** A piece of a megabyte had 1.6 million of them, and ended the agent that restored or listed it. */
     @Test
-    void theyTakeNoMoreMemoryThanTheyMay() {
+    void theIndexStaysWithinItsMemoryLimit() {
         HardLinkIndex names = new HardLinkIndex(1 << 20);
         TreePath first = TreePath.TOP.child(name(0));
         assertThat(names.before(1, first)).isNull();

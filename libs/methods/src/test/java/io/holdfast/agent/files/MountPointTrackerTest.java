@@ -57,7 +57,7 @@ class MountPointTrackerTest {
     }
 
     @Test
-    void aBackupTellsOfThem(@TempDir Path temp) throws Exception {
+    void aBackupReportsMountPoints(@TempDir Path temp) throws Exception {
         Path source = Files.createDirectories(temp.resolve("source"));
         Path disk = Files.createDirectories(source.resolve("a/disk"));
         Files.writeString(disk.resolve("left"), "x");

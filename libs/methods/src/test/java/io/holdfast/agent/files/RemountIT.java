@@ -25,7 +25,7 @@ class RemountIT {
     }
 
     @Test
-    void itsFilesAreNotReadAgain() throws Exception {
+    void remountedFilesAreNotReadAgain() throws Exception {
         assumeTrue(Posix.isRoot(), "needs root");
         TestJobs jobs = new TestJobs(Files.createDirectory(dir.resolve("cache")));
         sh("mkdir tree source; seq 999 >tree/file; mkfs.ext4 -q -d tree a 4M; cp a b");

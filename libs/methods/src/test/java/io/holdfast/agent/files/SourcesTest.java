@@ -48,7 +48,7 @@ class SourcesTest {
     }
 
     @Test
-    void theyAloneAreInThePieceWithTheFoldersThatLeadThere() throws Exception {
+    void aPieceHoldsOnlyTheSourcesAndTheirParentFolders() throws Exception {
         BackupJob.Result backup = backup("etc", "home/ada", "top");
         assertThat(backup.warnings()).isZero();
         assertThat(backup.files()).isEqualTo(3);
@@ -224,7 +224,7 @@ class SourcesTest {
     }
 
     @Test
-    void anEmptyOneAndASymlinkAreNamed() throws Exception {
+    void anEmptySourceAndASymlinkAreReported() throws Exception {
         Files.createDirectory(source.resolve("mnt"));
         Files.createSymbolicLink(source.resolve("data"), source.resolve("homes"));
         BackupJob.Result backup = backup("etc", "mnt", "data", "data/c");

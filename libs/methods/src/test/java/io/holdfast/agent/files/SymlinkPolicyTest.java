@@ -51,7 +51,7 @@ class SymlinkPolicyTest {
     }
 
     @Test
-    void herLinkLeadsNowhereElse() throws IOException {
+    void aUsersLinkLeadsNowhereElse() throws IOException {
         isNeitherReadNorWritten(adas(Files.createSymbolicLink(home.resolve("data"), secret)));
         isNeitherReadNorWritten(
                 adas(Files.createSymbolicLink(home.resolve("above"), secret.getParent()))
@@ -59,7 +59,7 @@ class SymlinkPolicyTest {
     }
 
     @Test
-    void norDoesOneOfRootsThatSheCanHaveMovedThere() throws IOException {
+    void aRootLinkThatAUserCouldHaveMovedLeadsNowhereElse() throws IOException {
         isNeitherReadNorWritten(Files.createSymbolicLink(home.resolve("data"), secret));
         Path moved = Files.createDirectory(home.resolve("roots"));
         isNeitherReadNorWritten(Files.createSymbolicLink(moved.resolve("data"), secret));

@@ -89,7 +89,7 @@ class DerValidatorTest {
 
     /** The JDK reads on in the parameters of RSASSA-PSS, also where their tag says that they have no parts. */
     @Test
-    void soIsOneThatWouldOverflowTheStack() throws Exception {
+    void nestingThatWouldOverflowTheStackIsRefused() throws Exception {
         byte[] pss = algorithm(0);
         for (int i = 0; i < 600; i++) {
             pss = element(0x30, hex("06092a864886f70d01010a"), element(0x30, element(0x80, pss)));
@@ -101,7 +101,7 @@ class DerValidatorTest {
 
     /** The JDK shortens 81 03 to 03 within an indefinite length: only then is it the identifier, and are they nested. */
     @Test
-    void soIsOneThatArisesWhenTheJdkRewritesIt() {
+    void nestingThatArisesFromTheJdksRewritingIsRefused() {
         StringBuilder fields = new StringBuilder("3080a080028200010200000406020101");
         for (int level = 64; level > 0; level--) {
             fields.append("3082%04x06072a8648ce3d048103".formatted(7 + 13 * level));
@@ -112,13 +112,13 @@ class DerValidatorTest {
     }
 
     @Test
-    void soAreIndefiniteLengthsWithinAValue() {
+    void indefiniteLengthsWithinAValueAreRefused() {
         byte[] value = element(0x04, element(0x30, hex("31800000".repeat(3_000))));
         assertThatThrownBy(() -> parse(element(0x30, value))).hasMessageContaining(REFUSED);
     }
 
     @Test
-    void soIsWhatOnlyBerAllowsAndWhatIsLong() {
+    void berOnlyAndOverlongEncodingsAreRefused() {
         byte[] splitString = element(0x24, element(0x04, hex("31")), element(0x04, hex("80")));
         byte[] tooLong = element(0x04, new byte[16 << 10]);
         for (byte[] odd :
@@ -139,7 +139,7 @@ class DerValidatorTest {
     }
 
     @Test
-    void andInATicketOrAJoinersKey() throws Exception {
+    void nestingIsRefusedInATicketOrAJoinersKey() throws Exception {
         ByteString none = ByteString.EMPTY;
         SignedBytes signed =
                 new SignedBytes(none, List.of(ByteString.copyFrom(signedWith(algorithm(64)))));
@@ -149,7 +149,7 @@ class DerValidatorTest {
     }
 
     @Test
-    void andInAHandshakeOfTheJdk() throws Exception {
+    void nestingIsRefusedInAJdkHandshake() throws Exception {
         try (SSLServerSocket port =
                 (SSLServerSocket)
                         NODE.sslContext(PeerIdentity.PRODUCTION)
@@ -164,7 +164,7 @@ class DerValidatorTest {
     }
 
     @Test
-    void andInOneOfGrpc() throws Exception {
+    void nestingIsRefusedInAGrpcHandshake() throws Exception {
         try (GrpcServerHost host =
                 GrpcServerHost.builder(NODE)
                         .listen(new InetSocketAddress("127.0.0.1", 0))

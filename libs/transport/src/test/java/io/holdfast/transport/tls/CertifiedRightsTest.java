@@ -44,7 +44,7 @@ class CertifiedRightsTest {
     }
 
     @Test
-    void aRenewalKeepsThem() throws Exception {
+    void aRenewalKeepsTheRights() throws Exception {
         X509Certificate old = bob(pki.local.giving(SOME)).getFirst();
         assertThat(CertifiedRights.of(pki.local.renew(old, LIFE).getFirst())).isEqualTo(SOME);
         assertThat(CertifiedRights.of(bob(pki.local).getFirst())).isEqualTo(Rights.ADMINISTRATOR);

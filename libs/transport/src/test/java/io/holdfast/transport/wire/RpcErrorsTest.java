@@ -54,7 +54,7 @@ class RpcErrorsTest {
 
     @ParameterizedTest
     @EnumSource(Status.Code.class)
-    void statusWithoutDetail(Status.Code code) {
+    void aStatusWithoutDetailIsMappedByItsCode(Status.Code code) {
         if (code == Status.Code.OK) {
             return;
         }

@@ -19,7 +19,7 @@ class PageFormatTest {
         "22920, 6 h 22 min",
         "172800, 2 days"
     })
-    void spans(double seconds, String said) {
+    void formatsDurations(double seconds, String said) {
         assertThat(PageFormat.span(seconds)).isEqualTo(said);
     }
 

@@ -198,7 +198,7 @@ class AlertDispatcherTest {
     }
 
     @Test
-    void tenThousandAreOneShortMessage() {
+    void tenThousandProblemsMakeOneShortMessage() {
         assertThat(during(3, missed(10_000))).hasSize(1);
         assertThat(sent.getLast().text()).contains("And more: 9940 missed-backup");
         assertThat(cluster.reread().state().alertBook(alert("ops", Map.of()).id()).open())
@@ -267,7 +267,7 @@ class AlertDispatcherTest {
     }
 
     @Test
-    void whatIsOutOfSightIsNotOver() {
+    void anUnobservableProblemIsNotReportedAsResolved() {
         during(5, DISK, FAILED);
         silent = Set.of("d1");
         JobRecord again = cluster.backup(TestCluster.CRIT, 1);

@@ -55,7 +55,7 @@ class MonitoringTest {
     }
 
     @Test
-    void eachQueryOfTheDashboardIsOne(@TempDir Path temp) throws Exception {
+    void eachDashboardQueryIsValid(@TempDir Path temp) throws Exception {
         List<Json> rules = new ArrayList<>();
         for (JsonView panel :
                 Json.parse(Files.readString(FOLDER.resolve("dashboard.json"))).list("panels")) {

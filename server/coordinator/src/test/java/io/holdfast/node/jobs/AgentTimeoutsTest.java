@@ -34,7 +34,7 @@ class AgentTimeoutsTest {
     }
 
     @Test
-    void itStopsInTimeOrTheJobEndsWithoutIt() {
+    void anAgentStopsInTimeOrTheJobEndsWithoutIt() {
         timeouts.asked(Reason.CHECKPOINT, START);
         timeouts.asked(Reason.CHECKPOINT, START + AgentTimeouts.STOP.toNanos());
         assertThat(after(AgentTimeouts.STOP)).isEmpty();

@@ -246,7 +246,7 @@ class FleetSchedulerTest {
     }
 
     @Test
-    void whoNeverEndsHisBackupCostsTheOthersNoNight() {
+    void aBackupThatNeverEndsDoesNotStarveOthers() {
         plan(Map.of("window", "22:00-23:00", "perStorage", "1"));
         run(Duration.ofSeconds(10), false);
         UUID thief = begun.getFirst().client();
@@ -259,7 +259,7 @@ class FleetSchedulerTest {
     }
 
     @Test
-    void norDoesWhoEndsItJustInTimeAndBeginsAgain() {
+    void aClientThatEndsJustInTimeAndRestartsDoesNotStarveOthers() {
         plan(Map.of("cron", "0,50 22 * * *", "perStorage", "1"));
         run(Duration.ofSeconds(10), false);
         UUID thief = begun.getFirst().client();

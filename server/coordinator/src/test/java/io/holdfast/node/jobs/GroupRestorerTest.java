@@ -54,7 +54,7 @@ class GroupRestorerTest {
 
     @Test
     @Tag("slow")
-    void fiveThousandDevicesWithALiarAndTheLossOfTheSiteInTheMiddle() {
+    void aRestoreOf5000DevicesSurvivesALyingDeviceAndSiteLoss() {
         buildFiveThousand();
         restoreFiveThousand();
     }
@@ -62,7 +62,7 @@ class GroupRestorerTest {
     @Test
     @Tag("slow")
     @Tag("seldom")
-    void theSameOverTlsWithAKeyAndAListenerForEachDevice() throws Exception {
+    void aGroupRestoreOverTlsSurvivesALyingDeviceAndSiteLoss() throws Exception {
         buildFiveThousand();
         try (DeviceNetwork wires = new DeviceNetwork(fleet)) {
             for (House house : fleet.houses) {

@@ -124,7 +124,7 @@ class JobDrainPlannerTest {
 
     /** What it has written is at the site that is left: it is ordered again, by a person. */
     @Test
-    void aRestoreIsNotGoneOnWith() {
+    void aRestoreIsNotResumed() {
         TestCluster cluster = TestCluster.create();
         CatalogRecord row =
                 cluster.complete(cluster.backup(TestCluster.CRIT, 1)).row().orElseThrow();

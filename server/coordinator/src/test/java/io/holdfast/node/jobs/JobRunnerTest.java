@@ -774,7 +774,7 @@ class JobRunnerTest {
     }
 
     @Test
-    void norThatWithWhichItAnswersACancellation() throws Exception {
+    void theEpochInAnAgentsCancelReplyIsNotTrusted() throws Exception {
         CountDownLatch pushes = new CountDownLatch(1);
         CountDownLatch cancelled = new CountDownLatch(1);
         notStopping =

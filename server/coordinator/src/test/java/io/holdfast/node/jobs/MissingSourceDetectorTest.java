@@ -252,7 +252,7 @@ class MissingSourceDetectorTest {
     }
 
     @Test
-    void aRestoreFromSuchAPieceNamesTheOneThatHasIt() {
+    void aRestoreFromAPieceWithAMissingSourceNamesOneThatHasIt() {
         JobRecord whole = end(ofBoth(1, "incremental"), 50L, 50L);
         JobRecord lacks = end(ofBoth(2, "incremental"), 50L, -1L);
         assertThat(MissingSourceDetector.lacking(lacks.row().orElseThrow(), List.of("a")))

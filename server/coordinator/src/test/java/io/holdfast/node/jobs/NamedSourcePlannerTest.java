@@ -233,7 +233,7 @@ class NamedSourcePlannerTest {
     }
 
     @Test
-    void norOneFromBeforeARevocation() {
+    void noDumpFromBeforeARevocationIsCarriedIntoAPiece() {
         piece("mariadb://shop");
         String signed =
                 Revocation.sign(

@@ -70,7 +70,7 @@ class RpoComplianceTest {
     }
 
     @Test
-    void withoutATargetThereIsNone() {
+    void withoutAnRpoThereIsNoResult() {
         assertThat(RpoCompliance.all(TestCluster.create().lookup(), cluster.now())).isEmpty();
     }
 

@@ -99,7 +99,7 @@ class RtoComplianceTest {
     }
 
     @Test
-    void withoutATargetThereIsNone() {
+    void withoutAnRtoThereIsNoResult() {
         assertThat(RtoCompliance.all(TestCluster.create().lookup())).isEmpty();
     }
 

@@ -174,7 +174,7 @@ class GcOrdersTest {
     }
 
     @Test
-    void nothingElseProvesIt() {
+    void weakerEvidenceDoesNotProveTheOtherSitesCopy() {
         cluster.expireAt(Site.LOCAL, job);
         silent.add(DR_STORE);
         assertThat(letGo(LOCAL_STORE)).as("silent").isEmpty();
@@ -303,7 +303,7 @@ class GcOrdersTest {
     }
 
     @Test
-    void itStaysWhenItsKeeperIsDeclaredLost() throws Exception {
+    void aPieceStaysWhenTheSiteThatKeepsItIsDeclaredLost() throws Exception {
         cluster.expireAt(Site.LOCAL, job);
         abandonDr();
         var _ = new Local().round();
@@ -311,7 +311,7 @@ class GcOrdersTest {
     }
 
     @Test
-    void itStaysWhenItsKeeperLosesItDuringTheMark() throws Exception {
+    void aPieceStaysWhenTheOtherSiteLosesItDuringTheMark() throws Exception {
         cluster.expireAt(Site.LOCAL, job);
         Local local = new Local();
         local.duringTheMark = () -> holding.remove(DR_STORE);

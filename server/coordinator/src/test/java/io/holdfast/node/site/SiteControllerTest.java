@@ -347,7 +347,7 @@ class SiteControllerTest {
     }
 
     @Test
-    void soDoesOneThatIsRefusedAtOnce() throws Exception {
+    void aSwitchoverRefusedAtOnceNamesThePendingBackups() throws Exception {
         FakeSite local = inSync();
         TestCluster cluster = TestCluster.create();
         cluster.complete(cluster.backup(TestCluster.CRIT, 1));

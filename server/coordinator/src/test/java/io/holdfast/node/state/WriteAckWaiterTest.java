@@ -160,7 +160,7 @@ class WriteAckWaiterTest {
     }
 
     @Test
-    void whoLeadsNoMoreCannotSayIt() {
+    void aFormerLeaderCannotConfirmProtection() {
         leader.at(30, () -> leader.lineage = new UUID(9, 9));
         leader.at(31, () -> leader.protectedIndex = INDEX + 100);
         assertThat(unknown()).hasMessageContaining("leads no more").hasMessageContaining("40");

@@ -264,7 +264,7 @@ class CatalogReplicatorTest {
 
     /** No later row passes it over, so it is not set aside. */
     @Test
-    void norWhereItIsTheLastOne() throws Exception {
+    void aRevokedClientsBackupIsNotAwaitedWhenItIsTheLast() throws Exception {
         CatalogRow flood = rowOf(cluster.complete(cluster.backup(TestCluster.CRIT, 1)));
         missing.add(flood.header());
         Served main = local("main", 1);
@@ -291,7 +291,7 @@ class CatalogReplicatorTest {
     }
 
     @Test
-    void norDoesANewDatabase_whichGetsTheirRowsLater() throws Exception {
+    void aNewDatabaseGetsARevokedClientsRowsLaterWithoutWaiting() throws Exception {
         CatalogRow arrives = rowOf(flood(1));
         JobRecord expires = flood(2);
         UUID expired = rowOf(expires).piece();
@@ -349,7 +349,7 @@ class CatalogReplicatorTest {
 
     /** The site that was cut off had written the row, and not the end of the job. */
     @Test
-    void norOneOfWhichTheRecordHasNoPiece() throws Exception {
+    void aRowWithoutAPieceInTheClusterStateIsNotAwaited() throws Exception {
         Served main = local("main", 1);
         assertThat(pump.round()).isTrue();
         JobRecord open = cluster.backup(TestCluster.CRIT, 1);
@@ -599,7 +599,7 @@ class CatalogReplicatorTest {
 
     /** Retention ends so many pieces of a fleet at once. */
     @Test
-    void norDoesOneRowBeforeManyTombstones() throws Exception {
+    void oneRowBeforeManyTombstonesBlocksNoOtherClient() throws Exception {
         Served main = local("main", 1);
         List<CatalogRow> old = IntStream.range(100, 600).mapToObj(n -> row(n, "main")).toList();
         var _ = main.database().rebuildFrom(TestCluster.FIRST, old.stream());
@@ -647,7 +647,7 @@ class CatalogReplicatorTest {
 
     /** Else the sweep takes its entry out of the outbox, too. */
     @Test
-    void alsoWhereThoseAreOfAnotherCatalog() throws Exception {
+    void aRowIsRetriedHoweverManyOfAnotherCatalogAreDeferred() throws Exception {
         Map<String, Served> both = Map.of("main", local("main", 1), "second", local("second", 3));
         assertThat(pump.round()).isTrue();
         Map<String, String> byKey = new TreeMap<>();

@@ -296,7 +296,7 @@ class FloodBeforeFailbackTest {
 
     /** DR's disk dies while the log waits behind a flood that DR has never taken, and that others had overtaken. */
     @Test
-    void soDoesANewStoreAtDr() throws Exception {
+    void aNewStoreAtDrGetsOthersBackupsBehindARevokedClients() throws Exception {
         backUp(TestCluster.CRIT, 1, 1_500, other);
         cluster.markProtected(backUp(TestCluster.NONCRIT, 2, 5, other));
         cluster.apply(cluster.revocation(TestCluster.CRIT));

@@ -60,7 +60,7 @@ class HealthChecksTest {
     }
 
     @Test
-    void aBucketThatIsAwayForAMinute() {
+    void aBucketThatIsAwayForAMinuteIsReported() {
         assertThat(needs(bucket("", "2026-03-04T11:00:00Z"))).isEmpty();
         assertThat(needs(bucket("It is away", "2026-03-04T11:59:30Z"))).isEmpty();
         assertThat(need(bucket("It is away", "2026-03-04T11:59:00Z")).line())
@@ -147,7 +147,7 @@ class HealthChecksTest {
     }
 
     @Test
-    void aScheduledBackupThatWasMissed() {
+    void aScheduledBackupThatWasMissedIsReported() {
         Need need = need(backup("2026-03-03T02:30:01Z", Optional.empty(), Optional.empty()));
         assertThat(need.kind()).isEqualTo("missed-backup");
         assertThat(need.line())
@@ -157,7 +157,7 @@ class HealthChecksTest {
     }
 
     @Test
-    void aClientWhoseBackupsFail() {
+    void aClientWhoseBackupsFailIsReported() {
         Need need = need(backup("", Optional.of("no agent answers"), Optional.empty()));
         assertThat(need.kind()).isEqualTo("failed-backup");
         assertThat(need.what())
@@ -187,7 +187,7 @@ class HealthChecksTest {
     }
 
     @Test
-    void aStoreWhoseIndexIsNearlyFull() {
+    void aStoreWhoseIndexIsNearlyFullIsReported() {
         assertThat(needs(new Fact.Index("l1", 3_000_000, 900_000))).isEmpty();
         assertThat(need(new Fact.Index("l1", 3_800_000, 100_000)).what())
                 .startsWith("The store of node l1 has 3800000 chunks, and memory for 100000 more");
@@ -262,7 +262,7 @@ class HealthChecksTest {
     }
 
     @Test
-    void aDiskThatIsFullOrWillBe() {
+    void aDiskThatIsFullOrWillBeIsReported() {
         Need full = need(disk(118_000, 400_000_000, 0));
         assertThat(full.kind()).isEqualTo("disk");
         assertThat(full.what())
@@ -297,7 +297,7 @@ class HealthChecksTest {
     }
 
     @Test
-    void aClockThatIsOff() {
+    void aClockThatIsOffIsReported() {
         long days = Duration.ofDays(40).toMillis() * 1000;
         Need need = need(new Fact.Clocks(Map.of("l1", 0L, "d1", days)));
         assertThat(need.kind()).isEqualTo("clock");
@@ -321,7 +321,7 @@ class HealthChecksTest {
     }
 
     @Test
-    void aCertificateThatEnds() {
+    void aCertificateThatEndsIsReported() {
         Need node =
                 need(
                         new Fact.Certificate(
@@ -345,7 +345,7 @@ class HealthChecksTest {
     }
 
     @Test
-    void aNodeThatDoesNotAnswer() {
+    void aNodeThatDoesNotAnswerIsReported() {
         assertThat(need(new Fact.UnreachableNode("d1", Site.DR, at("2026-03-04T11:00:00Z"))).what())
                 .isEqualTo(
                         "Node d1 of site dr does not answer since 2026-03-04T11:00:00Z; start it"
@@ -396,7 +396,7 @@ class HealthChecksTest {
     // ---------------------------------------------------------------- sites and stores
 
     @Test
-    void aSiteThatWaits() {
+    void aSiteThatWaitsIsReported() {
         Need need = need(new Fact.UnconfirmedSite(Site.LOCAL, List.of("d1", "d2"), false));
         assertThat(need.what()).contains("Site local takes no writes yet", "d1 or d2");
         assertThat(need.next()).isEqualTo("holdfast failover --site local");
@@ -406,7 +406,7 @@ class HealthChecksTest {
     }
 
     @Test
-    void damageARowSetAsideAndALostStorage() {
+    void damageARowSetAsideAndALostStorageAreReported() {
         assertThat(need(new Fact.Damage(Site.DR, "2 chunks are damaged")).what())
                 .isEqualTo("Store of site dr: 2 chunks are damaged");
         assertThat(need(new Fact.SetAside("The row of piece 7 is set aside")).kind())
@@ -416,7 +416,7 @@ class HealthChecksTest {
     }
 
     @Test
-    void whatIsAtOneSiteOnly() {
+    void whatIsAtOneSiteOnlyIsReported() {
         Need need =
                 need(
                         new Fact.AtRisk(
@@ -440,7 +440,7 @@ class HealthChecksTest {
     }
 
     @Test
-    void sitesThatAreNotSettled() {
+    void sitesThatAreNotSettledAreReported() {
         assertThat(need(new Fact.Fenced(Site.LOCAL, "2.dr", Site.DR)).what())
                 .startsWith("Site local was fenced by epoch 2.dr");
         assertThat(need(new Fact.Returned(Site.LOCAL, 3)).next())
@@ -450,7 +450,7 @@ class HealthChecksTest {
     }
 
     @Test
-    void alarmsOfTheLastDay() {
+    void alarmsOfTheLastDayAreReported() {
         assertThat(
                         need(new Fact.Alarm(
                                         "client db1",

@@ -283,7 +283,7 @@ class RestTest {
 
     /** Before there was a choice, it was true or false. */
     @Test
-    void whatToOverwriteMayBeATruth() throws Exception {
+    void overwriteMayBeABoolean() throws Exception {
         for (String value : new String[] {"false", "true", "\"older\"", "null"}) {
             String body =
                     """

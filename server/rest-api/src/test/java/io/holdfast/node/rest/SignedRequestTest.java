@@ -275,7 +275,7 @@ class SignedRequestTest {
     }
 
     @Test
-    void anOperationIsOneWish() throws Exception {
+    void anOperationIdBelongsToOneRequest() throws Exception {
         UUID operation = id();
         Map<String, String> first = signed(ADA, EXPIRIES, BODY, now(), operation);
         assertThat(send(D1, l1, "POST", EXPIRIES, BODY, first).statusCode()).isEqualTo(200);

@@ -85,7 +85,7 @@ class CompromisedAgentTest extends StorageContract {
 
     /** One ticket opens many sessions, and each keeps bits for the frames that it knows: 4 kB here. */
     @Test
-    void hisSessionsHaveOneBoundOfMemory() throws Exception {
+    void aClientsSessionsShareOneMemoryLimit() throws Exception {
         List<byte[]> frames = IntStream.range(0, 600).mapToObj(i -> TestFrames.data(i, 8)).toList();
         List<ChunkId> some = List.of(TestFrames.id(frames.getFirst()));
         StorageSession victims = backup(agent(), 2);
@@ -162,7 +162,7 @@ class CompromisedAgentTest extends StorageContract {
     }
 
     @Test
-    void soIsWhoHasHisPieceWalkedForSessionAfterSession() throws Exception {
+    void aClientThatForcesAWalkInEverySessionIsReported() throws Exception {
         TestFrames.Piece piece = onASlowDisk();
         StorageClient evil = evil();
         Ticket ticket = sign(naming(piece, backupTicket(1, "evil")));

@@ -268,7 +268,7 @@ abstract class StorageContract {
     }
 
     @Test
-    void backupAndRestore() throws Exception {
+    void aBackupCanBeRestored() throws Exception {
         TestFrames.Piece piece = TestFrames.piece(1, 20, 30_000);
         StorageClient client = agent();
         StorageSession session = backup(client);
@@ -350,7 +350,7 @@ abstract class StorageContract {
     }
 
     @Test
-    void manyIdsAndManyFrames() throws Exception {
+    void handlesManyIdsAndManyFrames() throws Exception {
         List<byte[]> frames = new ArrayList<>();
         for (int i = 0; i < 3_000; i++) {
             frames.add(TestFrames.data(i, 50));
