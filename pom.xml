@@ -407,7 +407,7 @@
       </properties>
     </profile>
     <profile>
-      <!-- google-java-format runs inside Maven's own JVM, which must be 25: .ci/run sees to it, and docs/source.md says so. -->
+      <!-- google-java-format runs inside Maven's own JVM, which must be 25: .ci/run sees to it, and CONTRIBUTING.md says so. -->
       <id>format</id>
       <activation><jdk>[25,)</jdk></activation>
       <build>

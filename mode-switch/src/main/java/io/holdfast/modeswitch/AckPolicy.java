@@ -2,7 +2,7 @@ package io.holdfast.modeswitch;
 
 import io.holdfast.standard.FormatException;
 
-/** What becomes of a write that cannot be PROTECTED (DR-PROTOCOL 3.3). One for the whole cluster. */
+/** What becomes of a write that cannot be PROTECTED. One for the whole cluster. */
 public enum AckPolicy {
     /** It is acknowledged UNPROTECTED, once the record says that replication is ASYNC. */
     AVAILABILITY("availability"),

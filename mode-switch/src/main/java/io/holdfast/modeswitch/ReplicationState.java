@@ -1,6 +1,6 @@
 package io.holdfast.modeswitch;
 
-/** How the active site stands to the passive one (DR-PROTOCOL 3.4, R1 and R2). */
+/** How the active site stands to the passive one (R1 and R2 of {@link SiteMachine}). */
 public enum ReplicationState {
     /** Writes are acknowledged PROTECTED. */
     SYNC,

@@ -23,7 +23,7 @@ import org.jspecify.annotations.Nullable;
  *   <li>it is one of those sites' members;
  *   <li>its storage has passed its barrier: it has everything that the leader's log held when the leader
  *       first heard of it. Without the barrier a promotion could read it instead of a member that holds
- *       a protected entry (DR-PROTOCOL 3.7, 3.11);
+ *       a protected entry;
  *   <li>no other storage of the same member may be the living one. A member that shows up with another
  *       incarnation has lost its storage, or its lost one is heard late: incarnations have no order.
  *       Neither counts, at once, until one acknowledges an entry that was appended after that moment,

@@ -1,6 +1,6 @@
 package io.holdfast.modeswitch;
 
-/** What a site, as one of its members sees it, may do (DR-PROTOCOL 3.4). */
+/** What a site, as one of its members sees it, may do. */
 public enum SiteRole {
     /** The durable role and promise have not been read yet. */
     BOOT,

@@ -1,7 +1,7 @@
 package io.holdfast.modeswitch;
 
 /**
- * The site state machine of DR-PROTOCOL 3.4, as one member of a site, or the witness, runs it: {@code
+ * The site state machine, as one member of a site, or the witness, runs it: {@code
  * step(state, event)} gives the next state and the effects, in the order in which the shell must finish
  * them. It names no clock, thread, file or socket. The state is the shell's to keep; two events must not
  * be stepped at once. What each phase does stands in its own class.
@@ -103,7 +103,7 @@ package io.holdfast.modeswitch;
  *     already</td></tr>
  * </table>
  *
- * <p>How sites come and go: {@link TopologyChanges}. What a storage node does: {@link StorageNodePhase}. Choices beyond the protocol stand in {@code DESIGN.md}, and each clause in {@link ProtocolRule}.
+ * <p>How sites come and go: {@link TopologyChanges}. What a storage node does: {@link StorageNodePhase}. The reasons are in {@code DESIGN.md}, and each clause in {@link ProtocolRule}.
  */
 public final class SiteStateMachine {
     private SiteStateMachine() {}

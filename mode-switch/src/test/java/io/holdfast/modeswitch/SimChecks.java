@@ -13,7 +13,7 @@ import java.util.Set;
 import java.util.UUID;
 import org.jspecify.annotations.Nullable;
 
-/** The invariants of DR-PROTOCOL 3.10, looked at after every event from outside. */
+/** The invariants of DESIGN.md, looked at after every event from outside. */
 final class SimChecks {
     /** @param planned epoch that it follows, where it is a planned move */
     private record Activation(Epoch epoch, long at, Entry[] log, @Nullable Epoch planned) {

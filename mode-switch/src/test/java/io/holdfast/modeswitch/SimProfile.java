@@ -2,7 +2,7 @@ package io.holdfast.modeswitch;
 
 import java.util.Locale;
 
-/** The layouts of DECISIONS 13 that are simulated. */
+/** The layouts that are simulated. */
 enum SimProfile {
     /** 3 + 3, the active site has the majority. */
     P2(3, false),

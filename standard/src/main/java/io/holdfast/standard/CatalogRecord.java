@@ -5,7 +5,7 @@ import java.util.TreeMap;
 import java.util.UUID;
 
 /**
- * The catalog's record of one data piece, with the columns of the standard (F20).
+ * The catalog's record of one data piece, with the columns of the standard.
  *
  * @param piece identity of the data piece, UUIDv7
  * @param client identity of the client whose data it is

@@ -4,7 +4,7 @@ import java.util.Map;
 import java.util.Set;
 
 /**
- * Catalog records as JSON, with the columns of the standard (F20) and the vendor's under {@code
+ * Catalog records as JSON, with the columns of the standard and the vendor's under {@code
  * optional}. Times are epoch microseconds; {@code expiryMicros} is left out when the piece never
  * expires. Unknown keys are refused.
  */

@@ -8,7 +8,7 @@ import java.util.UUID;
  *
  * @param name unique among catalogs; kept in every row as its origin
  * @param address where the catalog service listens, with a port
- * @param combined whether it is the one DR catalog into which all local ones are replicated (F60)
+ * @param combined whether it is the one DR catalog into which all local ones are replicated
  */
 public record CatalogResource(String name, Endpoint address, boolean combined) {
     /** Checks every field. */

@@ -2,7 +2,7 @@ package io.holdfast.standard;
 
 /**
  * The fencing token of a cluster: which site owns it, and since the how-manieth change. Ordered by
- * {@code n}, then by site, so that two sites can never own the same epoch (DR-PROTOCOL 3.1).
+ * {@code n}, then by site, so that two sites can never own the same epoch.
  *
  * @param n how many times the active site has changed, from 0 (none yet) to 2^55-1
  * @param site the site that owns this epoch

@@ -9,7 +9,7 @@ import java.util.Optional;
 import java.util.regex.Pattern;
 
 /**
- * An input or output identifier: {@code host:port?METHOD:params?location} (F27-F38). It says which
+ * An input or output identifier: {@code host:port?METHOD:params?location}. It says which
  * media agent does what, how, and where; a pair of them is a job. Stored identifiers are logical:
  * they always name the addresses of the local site.
  *

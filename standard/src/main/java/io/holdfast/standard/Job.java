@@ -5,7 +5,7 @@ import java.util.Optional;
 import java.util.UUID;
 
 /**
- * A backup, a restore, a group restore or an on-demand run: pairs of identifiers (F39, DECISIONS 6).
+ * A backup, a restore, a group restore or an on-demand run: pairs of identifiers.
  *
  * @param id UUIDv7
  * @param parent the job that started this one

@@ -12,7 +12,7 @@ import java.util.UUID;
 
 /**
  * The Master Backup Record: the small root from which a server comes up recognizing all backups,
- * devices and catalogs (F41-F44, DECISIONS 4). The epoch in it is a hint; only a durable promise
+ * devices and catalogs. The epoch in it is a hint; only a durable promise
  * fences.
  *
  * @param cluster identity of the cluster

@@ -18,7 +18,7 @@ import java.util.TreeSet;
 import java.util.function.Function;
 
 /**
- * The file form of the {@link Mbr} (DECISIONS 4). Three lines, each ended by a newline:
+ * The file form of the {@link Mbr}. Three lines, each ended by a newline:
  *
  * <pre>{@code
  * {"chunking":{...},...,"holdfastMbr":1,...}      canonical JSON

@@ -6,7 +6,7 @@ import java.util.UUID;
 
 /**
  * The typed view of a resource of type {@code replication}: an endpoint of the local site and what
- * stands for it at DR (F26). Its resource name is the local endpoint, so that each has one row. Many
+ * stands for it at DR. Its resource name is the local endpoint, so that each has one row. Many
  * local endpoints may share a remote one.
  *
  * @param local with a port, or without for every port of the host that has no row of its own

@@ -7,7 +7,7 @@ import java.util.TreeMap;
 import java.util.UUID;
 
 /**
- * A record of the resource DB with the columns of the standard (F23). Typed views of it stand
+ * A record of the resource DB with the columns of the standard. Typed views of it stand
  * beside: {@code ClientResource}, {@code ReplicationResource}, ...
  *
  * @param id immutable identity
@@ -50,7 +50,7 @@ public record Resource(
         return new Resource(id, domain, category, name, type, info, catalog, more);
     }
 
-    /** What a resource is (F24). */
+    /** What a resource is. */
     public enum Type {
         /** A system whose data is backed up. */
         CLIENT,
@@ -66,7 +66,7 @@ public record Resource(
         POLICY,
         /** A catalog and the endpoint that serves it. */
         CATALOG,
-        /** A local endpoint and its remote one (F26). */
+        /** A local endpoint and its remote one. */
         REPLICATION,
         /** A dedup domain with its sealed keys. */
         DOMAIN_KEY,

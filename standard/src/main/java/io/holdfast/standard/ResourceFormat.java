@@ -6,7 +6,7 @@ import java.util.Set;
 import java.util.UUID;
 
 /**
- * Resources as JSON, with the columns of the standard (F23): {@code id, domain, category, name, type,
+ * Resources as JSON, with the columns of the standard: {@code id, domain, category, name, type,
  * info, catalog, optional}. Unknown keys are refused: a free field belongs into {@code optional}.
  */
 public final class ResourceFormat {

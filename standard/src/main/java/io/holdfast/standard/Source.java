@@ -128,7 +128,7 @@ public record Source(String method, String what, List<Param> params) {
 
     /**
      * What an identifier reads or writes; empty for the client's own files, and for several sources. Spaces in the first
-     * param part it, as in the article's {@code READ:rman params}.
+     * param part it, as in {@code READ:rman params}.
      *
      * @throws FormatException when the first param is no method's name
      */

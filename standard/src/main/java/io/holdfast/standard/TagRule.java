@@ -5,7 +5,7 @@ import java.util.Optional;
 import java.util.regex.Pattern;
 
 /**
- * Says which devices get the settings of one reference backup in a group restore (F95). A tag is what a device says
+ * Says which devices get the settings of one reference backup in a group restore. A tag is what a device says
  * of its kind: {@code Acme Corp. climate control model: xyz User info: South}. The server and the device choose by
  * the same rules.
  *

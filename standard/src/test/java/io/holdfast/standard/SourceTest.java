@@ -69,7 +69,7 @@ class SourceTest {
     }
 
     @Test
-    void theArticlesSpaceEndsTheMethodsName() {
+    void aSpaceEndsTheMethodsName() {
         assertThat(Source.place(read(":rman level=0 tag=a?ORCL")))
                 .isEqualTo("rman://ORCL?level=0,tag=a");
     }

@@ -23,8 +23,8 @@ import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 
 /**
- * The article's smart homes, with real processes: a model house of two devices, and two new houses. Those in the north keep
- * their settings in a folder, those in the south behind a REST interface. They have the article's addresses, so it needs root.
+ * Smart homes, with real processes: a model house of two devices, and two new houses. Those in the north keep
+ * their settings in a folder, those in the south behind a REST interface. They have the example addresses, so it needs root.
  */
 class DevicesIT {
     private static final String NORTH = "Acme Corp. climate control model: xyz User info: North";
@@ -62,7 +62,7 @@ class DevicesIT {
         try (SmallCluster started = new SmallCluster(38)) {
             cluster = started;
             build();
-            theArticlesIdentifiersRun();
+            exampleIdentifiersRun();
             oneDeviceGetsItsOwnBack();
             theGroupIsRestored();
             aStolenReferencesBackupIsShownAndNotSent();
@@ -165,13 +165,13 @@ class DevicesIT {
                 .orElseThrow();
     }
 
-    /** The article's identifier, with its placeholder filled in. */
-    private String typed(String article) throws Exception {
+    /** An example identifier, with its placeholder filled in. */
+    private String typed(String example) throws Exception {
         String catalog = "catalog:" + newest("model-south").originCatalog();
-        return article.replace("<catalog specs>", catalog).replace("<more params>", catalog);
+        return example.replace("<catalog specs>", catalog).replace("<more params>", catalog);
     }
 
-    private void theArticlesIdentifiersRun() throws Exception {
+    private void exampleIdentifiersRun() throws Exception {
         assertThat(cluster.holdfast.say(with("--dry-run")).err())
                 .contains("model-north has no backup");
         assertThat(cluster.says(0, "backup", "model-south")).contains("COMPLETE", SOUTH);

@@ -22,7 +22,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.TestMethodOrder;
 
 /**
- * The article's identifiers as they are printed there, at the very addresses, and a client of databases; the site is lost at the
+ * The example identifiers of docs/identifiers.md, at their real addresses, and a client of databases; the site is lost at the
  * end. A loop device stands for fibre channel, a script for {@code rman}, and a btrfs for the storage array. Needs root.
  */
 @TestMethodOrder(MethodOrderer.OrderAnnotation.class)
@@ -44,7 +44,7 @@ class IdentifiersIT {
     static void start() throws Exception {
         dir = Files.createTempDirectory("holdfast-identifiers-");
         sh("chmod 1777 .; for a in " + ADDRESSES + "; do ip address replace $a/32 dev lo; done");
-        cluster = SmallCluster.ofTheArticle();
+        cluster = SmallCluster.atExampleAddresses();
         own = piece(cluster.backup());
     }
 

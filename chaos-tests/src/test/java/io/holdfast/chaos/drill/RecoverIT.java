@@ -20,7 +20,7 @@ import java.util.UUID;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 
-/** Bare machines come up from the MBR that {@code init} wrote, the passphrase, and a store or the other site (F44, N15). The agents run on all the while. */
+/** Bare machines come up from the MBR that {@code init} wrote, the passphrase, and a store or the other site. The agents run on all the while. */
 class RecoverIT {
     /** A command that has no operator's context. */
     static String bare(int exit, Object... args) {

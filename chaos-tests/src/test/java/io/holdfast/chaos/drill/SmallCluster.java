@@ -60,8 +60,8 @@ final class SmallCluster implements AutoCloseable {
         return new SmallCluster(network, _ -> {}, false);
     }
 
-    /** At the addresses of the article, which this machine must have: 10.10.11.x, and 10.50.4.x at DR. */
-    static SmallCluster ofTheArticle() throws Exception {
+    /** At the example addresses, which this machine must have: 10.10.11.x, and 10.50.4.x at DR. */
+    static SmallCluster atExampleAddresses() throws Exception {
         return new SmallCluster("10.10.11.", "10.50.4.", _ -> {}, true);
     }
 

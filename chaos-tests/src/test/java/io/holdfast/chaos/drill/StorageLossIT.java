@@ -17,7 +17,7 @@ import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.Test;
 
 /**
- * The local chunk store is gone, and the local server lives (F9). It could be a disk that is not mounted,
+ * The local chunk store is gone, and the local server lives. It could be a disk that is not mounted,
  * so no new store begins before an operator says so. Backups and restores go on over DR's store in the same
  * epoch; a new, empty disk is filled from there; then home takes over again.
  */

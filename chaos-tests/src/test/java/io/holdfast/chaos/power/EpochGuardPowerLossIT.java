@@ -13,7 +13,7 @@ import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
 
-/** A promise that was given is still known after a power loss (I13 of DR-PROTOCOL 3.10). */
+/** A promise that was given is still known after a power loss (invariant I13 in mode-switch/DESIGN.md). */
 class EpochGuardPowerLossIT {
     @TempDir Path folder;
 

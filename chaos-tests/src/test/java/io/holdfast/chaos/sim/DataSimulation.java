@@ -36,7 +36,7 @@ import java.util.random.RandomGenerator;
  * run, are shipped, protected, expire and are collected. One seed is one run. The deciders are the
  * product's: {@code SiteStateMachine} says who acts, {@code GcStateMachine}, {@code FrameGcStates}, {@code ReachableFrames} and {@code
  * CompletenessProof} run the stores, {@code OutboxApplyPlanner} the catalogs, {@code RetentionPlan} the expiry. What is
- * written here is what a shell does between them, in the order of DR-PROTOCOL 4.1 and 4.2.
+ * written here is what a shell does between them, in the order of ARCHITECTURE.md and GC.md.
  *
  * <p>After every event ({@link #check}) and at every deletion ({@link #deletes}):
  *

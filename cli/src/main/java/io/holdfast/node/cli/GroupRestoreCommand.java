@@ -45,7 +45,7 @@ import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Option;
 
-/** Restores the settings of reference devices to all devices of a group (F94). */
+/** Restores the settings of reference devices to all devices of a group. */
 @Command(
         name = "restore",
         description = {

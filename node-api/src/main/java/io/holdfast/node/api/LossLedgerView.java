@@ -5,7 +5,7 @@ import java.util.UUID;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What was acknowledged at the lost site and is not known to be here (DECISIONS 19): what this
+ * What was acknowledged at the lost site and is not known to be here: what this
  * site's log knows as open or unprotected, and the time from which nothing is known at all. It is
  * completed when the lost site returns.
  *

@@ -4,7 +4,7 @@ import java.util.UUID;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The answer to a write: what was done, and how safe it is (DR-PROTOCOL 3.3). The level is that of this
+ * The answer to a write: what was done, and how safe it is. The level is that of this
  * very entry of the log, and not of the cluster at the time.
  *
  * @param level PROTECTED or UNPROTECTED

@@ -5,7 +5,7 @@ import java.util.UUID;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A storage, and which site's store its jobs use (F9: a storage can be lost while its site lives).
+ * A storage, and which site's store its jobs use (a storage can be lost while its site lives).
  *
  * @param device name of the device that it serves
  * @param storage its logical address

@@ -292,7 +292,7 @@ final class ClusterStateMachine extends BaseStateMachine {
 
     /**
      * Called by the log's worker before each fsync of the log, hence before anything in it is
-     * acknowledged. Ratis never makes the names of its files durable (DR-PROTOCOL 2.3, item 3), so a
+     * acknowledged. Ratis never makes the names of its files durable, so a
      * new segment's name is made durable here. Runs on that worker's thread only.
      */
     @Override

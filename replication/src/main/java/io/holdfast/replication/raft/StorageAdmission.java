@@ -9,7 +9,7 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Whether a node's Raft storage may be read by a promotion (DR-PROTOCOL 3.7): a new one may lack what the
+ * Whether a node's Raft storage may be read by a promotion: a new one may lack what the
  * lost one had acknowledged, until a leader counts its acknowledgements or it leads itself. The file {@code
  * unadmitted} in the folder of a {@link RaftHost} says that it may not; it is made with the folder, and goes
  * with the admission. A folder of an older program has none. Thread-safe.

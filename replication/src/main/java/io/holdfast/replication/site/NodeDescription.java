@@ -12,7 +12,7 @@ import java.util.UUID;
  * @param node its id
  * @param incarnation of its Raft storage
  * @param site where it stands
- * @param state of its site: STANDBY, ACTIVE, ... (DR-PROTOCOL 3.4)
+ * @param state of its site: STANDBY, ACTIVE, ...
  * @param epoch of its applied state; empty before the first
  * @param promise the highest epoch it has promised; empty when it knows none
  * @param admitted false when its promise is unreadable or its storage is new

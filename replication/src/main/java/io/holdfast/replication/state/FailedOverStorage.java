@@ -6,7 +6,7 @@ import java.util.List;
 import java.util.UUID;
 
 /**
- * A storage that was lost while its site goes on (F9): its jobs use the other site's store until it is
+ * A storage that was lost while its site goes on: its jobs use the other site's store until it is
  * healed. Kept when it is over, for what was lost with it.
  *
  * @param storage logical address of the storage

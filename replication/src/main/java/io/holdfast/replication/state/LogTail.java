@@ -13,7 +13,7 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * One member's copy of a lineage: its state, and every log entry after it, committed or not. An immutable value; a promotion reads one
- * from each member that promised, and goes on from the {@linkplain #newest newest} (DR-PROTOCOL T6, 3.7). The state is bytes where it
+ * from each member that promised, and goes on from the {@linkplain #newest newest}. The state is bytes where it
  * came by wire or from a file, and a value where it was read here; either is made of the other at most once, when it is asked for.
  */
 public final class LogTail {

@@ -14,7 +14,7 @@ import java.util.TreeMap;
 /** A chunk store that runs garbage collection on request; see GC.md. Thread-safe; one order at a time. */
 public interface CollectableStore extends ChunkStore {
     /**
-     * Marks, when the collector allows it (DR-PROTOCOL 4.2). Every PIECE frame but {@code expired} is a
+     * Marks, when the collector allows it. Every PIECE frame but {@code expired} is a
      * root. Reads every reachable node; runs beside everything else.
      *
      * @param expired ids of PIECE frames that the leader's lineage has expired for good

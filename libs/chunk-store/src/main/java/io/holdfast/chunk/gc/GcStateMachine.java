@@ -12,7 +12,7 @@ import java.util.TreeSet;
 import java.util.UUID;
 
 /**
- * Decides when one store may mark and sweep (DR-PROTOCOL 4.2): {@code step(state, event)} gives the next
+ * Decides when one store may mark and sweep: {@code step(state, event)} gives the next
  * state and the effects. Pure; the state is the shell's to keep, and two events must not be stepped at
  * once. What every frame is meanwhile stands in {@link FrameGcStates}.
  *

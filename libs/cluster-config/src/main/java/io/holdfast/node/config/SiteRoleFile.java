@@ -17,7 +17,7 @@ import java.util.regex.Pattern;
 
 /**
  * The durable role of a node's site, {@code role.json}: one line of JSON and one line with its
- * SHA-256. It says which role the node had when it last knew; boot rule T3 (DR-PROTOCOL 3.4) still
+ * SHA-256. It says which role the node had when it last knew; boot rule T3 of {@code SiteMachine} still
  * asks before an ACTIVE one acts. A file that is truncated or was edited by hand is refused, never
  * read as "nothing".
  *

@@ -1,5 +1,5 @@
 /**
- * Fencing: the highest epoch that this process has obeyed, kept durably (DR-PROTOCOL 3.5). Everything
+ * Fencing: the highest epoch that this process has obeyed, kept durably. Everything
  * that answers requests calls {@link io.holdfast.transport.epoch.EpochGuard#observe} first.
  */
 @NullMarked

@@ -1,6 +1,6 @@
 /**
  * The cluster's own certificates: an offline root, an issuing authority for each site under it, and
- * leaves that carry cluster, role and id as a URI (DECISIONS 16); their files in PEM. {@link
+ * leaves that carry cluster, role and id as a URI; their files in PEM. {@link
  * io.holdfast.transport.auth.CertificateAuthority} needs Bouncy Castle on the class path (an optional
  * dependency: agents only read certificates); {@link io.holdfast.transport.pki.Pem} needs the JDK alone.
  */

@@ -26,7 +26,7 @@ import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The steps of a group restore for one device (F95): ask for its tag, compare, and on a match write. Thread-safe.
+ * The steps of a group restore for one device: ask for its tag, compare, and on a match write. Thread-safe.
  *
  * <p>The record's tag decides what a device gets. What the device says is only compared with that, or shown to an operator
  * who may record it.

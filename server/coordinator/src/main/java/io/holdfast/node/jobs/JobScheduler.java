@@ -35,7 +35,7 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Starts the backups and rehearsals that the schedules in the resource DB ask for (F16). Runs on the
+ * Starts the backups and rehearsals that the schedules in the resource DB ask for. Runs on the
  * active leader. A firing's job id follows from its client and its time, so a firing that two leaders
  * see starts one job; likewise a rehearsal's report. While a client's last scheduled backup is open, no other
  * one is started for it. A client whose policy has an RPO is also backed up whenever that needs it ({@link RpoCompliance}). What fell into a time without a leader is made up for

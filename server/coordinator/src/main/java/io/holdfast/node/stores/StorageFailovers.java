@@ -43,7 +43,7 @@ import java.util.UUID;
 import java.util.function.Function;
 
 /**
- * Handles the loss of a storage whose site is up (F9): its jobs use the other site's store, at the same logical identifiers. What the
+ * Handles the loss of a storage whose site is up: its jobs use the other site's store, at the same logical identifiers. What the
  * other store holds flows home by itself as soon as a store answers there again, as after any return; the storage takes over once it
  * lacks nothing. Runs on the active leader.
  */

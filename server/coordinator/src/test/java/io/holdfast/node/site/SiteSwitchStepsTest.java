@@ -240,7 +240,7 @@ class SiteSwitchStepsTest {
         assertThat(none.text()).contains("d1 not read: ").contains("has no lineage's record whole");
     }
 
-    /** Its lost storage may have acknowledged what the new one has not got yet (DR-PROTOCOL 3.7). */
+    /** Its lost storage may have acknowledged what the new one has not got yet. */
     @Test
     void aNewStorageIsNotReadUntilALeaderCountsIt() throws Exception {
         seedFirst();
