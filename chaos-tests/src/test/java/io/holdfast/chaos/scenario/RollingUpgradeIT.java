@@ -89,7 +89,9 @@ class RollingUpgradeIT {
                 fixture.allIsWell("local");
             }
             assertCheck(fixture, "", NEW, NEW);
-            assertNewestBackupIsBy(fixture, "files 9.0");
+            assertNewestBackupIsBy(fixture, "files " + NEW);
+            assertThat(fixture.holdfast.say("method", "show", "files").out())
+                    .contains("agent " + OLD);
             fixture.holdfast.shown("method", "remove", "files", "--yes");
             fixture.holdfast.shown("method", "push", ScenarioCluster.CLIENT);
             fixture.allIsWell("local");

@@ -15,7 +15,9 @@ import java.util.regex.Pattern;
  * first. What the method and its agent hand each other comes from the agent.
  */
 final class MethodClassLoader extends URLClassLoader {
-    private static final Release FIRST_WITH_PACKAGES = new Release(0, 2, 0);
+    /** Packages for earlier agents link against internal classes that have other names now. */
+    private static final Release OLDEST_COMPATIBLE = new Release(0, 3, 0);
+
     private static final Pattern SHARED =
             Pattern.compile(
                     "(java|javax|org\\.slf4j|io\\.grpc|com\\.google\\.protobuf|io\\.holdfast(?!\\.agent\\.files\\.))\\..*");
@@ -31,7 +33,7 @@ final class MethodClassLoader extends URLClassLoader {
     /** Whether a package that was compiled against this release runs here: later releases only add to its interfaces. */
     private static boolean isCompatible(Release agent) {
         Release withoutPatch = new Release(agent.major(), agent.minor(), 0);
-        return withoutPatch.compareTo(FIRST_WITH_PACKAGES) >= 0
+        return withoutPatch.compareTo(OLDEST_COMPATIBLE) >= 0
                 && withoutPatch.compareTo(Release.CURRENT) <= 0;
     }
 

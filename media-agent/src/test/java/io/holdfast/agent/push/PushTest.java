@@ -53,7 +53,7 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
-import org.junit.jupiter.params.provider.MethodSource;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /** An agent that is pushed to over the real wire, by an honest node and by a stolen one; and what it then runs. */
 @Tag("slow")
@@ -417,25 +417,22 @@ class PushTest {
         return folder;
     }
 
-    @Test
-    void filesForALaterAgentIsRefused() throws Exception {
-        Release later = new Release(Release.CURRENT.major(), Release.CURRENT.minor() + 1, 0);
-        Path folder = filesFolder(later.toString());
+    @ParameterizedTest
+    @ValueSource(strings = {"0.2", "99.0"})
+    void theBuiltInFilesMethodServesInsteadOfOneForAnotherAgent(String agent) throws Exception {
+        Path folder = filesFolder(agent);
         jar(folder.resolve("files.jar"), VolumeMethod.class, "");
         Packed packed = pack(folder, acme);
         say(trust(acme));
         say(forAll(packed));
-        assertRefused(packed, "it is made for agent " + later);
+        assertRefused(packed, "it is made for agent " + agent);
+        assertThat(ask("files").getVersion()).isEqualTo("test");
+        completed(fixture.backupOrder(source, "full").build());
     }
 
-    static Stream<String> releasesWithPackages() {
-        return Stream.of("0.2", Release.CURRENT.toString());
-    }
-
-    @ParameterizedTest
-    @MethodSource("releasesWithPackages")
-    void filesIsAPackageInALoaderOfItsOwn(String agent) throws Exception {
-        Path folder = filesFolder(agent);
+    @Test
+    void filesIsAPackageInALoaderOfItsOwn() throws Exception {
+        Path folder = filesFolder(Release.CURRENT.toString());
         Packed empty = pack(folder, acme);
         say(trust(acme));
         say(forAll(empty));
