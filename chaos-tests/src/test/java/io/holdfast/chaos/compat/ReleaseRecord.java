@@ -29,8 +29,9 @@ record ReleaseRecord(Set<String> commands, JsonNode json) {
     private static final String COMMANDS = "commands.txt";
     private static final String JSON = "schemas.json";
 
-    /** Packages that hold no command, but fill the output of one. */
-    private static final List<String> ALSO_TRACED = List.of("io.holdfast.node.recovery");
+    /** Packages that hold no command, but fill the output or choose the exit code of one. */
+    private static final List<String> ALSO_TRACED =
+            List.of("io.holdfast.node.recovery", "io.holdfast.transport.join");
 
     /** Describes the build on the class path. */
     static ReleaseRecord of(Checkout checkout, Path scratch)

@@ -7,7 +7,6 @@ import io.holdfast.agent.proto.v1.CertificatesGrpc;
 import io.holdfast.agent.proto.v1.DomainMove;
 import io.holdfast.agent.proto.v1.TellReply;
 import io.holdfast.agent.proto.v1.TellRequest;
-import io.holdfast.agent.service.CertificateService;
 import io.holdfast.node.api.ApiException;
 import io.holdfast.node.api.CertificateApi;
 import io.holdfast.node.api.CertificateView;
@@ -359,7 +358,7 @@ public final class CertificateManager implements AutoCloseable {
         try {
             var agent =
                     CertificatesGrpc.newBlockingStub(channel)
-                            .withMaxInboundMessageSize(CertificateService.MAX_ANSWER)
+                            .withMaxInboundMessageSize(CertificateChains.MAX_ANSWER)
                             .withDeadlineAfter(ANSWER.toMillis(), TimeUnit.MILLISECONDS);
             String told = revocations.digest();
             TellReply reply = agent.tell(TellRequest.getDefaultInstance());

@@ -73,7 +73,4 @@ public final class CertificateService extends CertificatesGrpc.CertificatesImplB
                             null));
         }
     }
-
-    /** Most bytes of an answer: a parsed certificate may take a hundred times its size. */
-    public static final int MAX_ANSWER = 64 << 10;
 }

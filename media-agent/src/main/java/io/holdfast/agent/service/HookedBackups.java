@@ -6,6 +6,7 @@ import io.holdfast.agent.piece.JobMonitor;
 import io.holdfast.agent.proto.v1.BackupOrder;
 import io.holdfast.agent.proto.v1.JobOrder;
 import io.holdfast.agent.proto.v1.Outcome;
+import io.holdfast.agent.stream.HookRunner;
 import io.holdfast.standard.FormatException;
 import io.holdfast.standard.Identifier;
 import java.io.IOException;
@@ -20,19 +21,19 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Backups with {@link BackupHooks}: one program runs before, one after, one such backup at a time. What runs after a backup runs
+ * Backups with {@link HookRunner}: one program runs before, one after, one such backup at a time. What runs after a backup runs
  * however that has ended, also when the agent had died in it. Of a backup from a snapshot, they enclose only the taking
  * of the snapshot. Thread-safe.
  */
 final class HookedBackups {
     private static final Logger log = LoggerFactory.getLogger(HookedBackups.class);
 
-    private final BackupHooks hooks;
+    private final HookRunner hooks;
     private final JobStateStore book;
     private final Semaphore hooking = new Semaphore(1, true);
 
     /** @param book says in which backups the agent has died: what they are owed is done now, in the background */
-    HookedBackups(BackupHooks hooks, JobStateStore book) {
+    HookedBackups(HookRunner hooks, JobStateStore book) {
         this.hooks = hooks;
         this.book = book;
         if (!book.cutOff().isEmpty()) {

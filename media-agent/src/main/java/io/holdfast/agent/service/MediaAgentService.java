@@ -43,6 +43,7 @@ import io.holdfast.agent.proto.v1.QueryReply;
 import io.holdfast.agent.proto.v1.QueryRequest;
 import io.holdfast.agent.proto.v1.TicketBody;
 import io.holdfast.agent.push.PackageReceiver;
+import io.holdfast.agent.stream.HookRunner;
 import io.holdfast.chunk.ChunkId;
 import io.holdfast.chunk.ClientKeys;
 import io.holdfast.chunk.StoreException;
@@ -177,8 +178,7 @@ public final class MediaAgentService extends MediaAgentGrpc.MediaAgentImplBase
                 new JobTaskFactory(
                         options,
                         methods,
-                        new HookedBackups(
-                                new BackupHooks(options.dataDir().resolve("hooks")), book),
+                        new HookedBackups(new HookRunner(options.dataDir().resolve("hooks")), book),
                         children);
         this.listener = new PackageReceiver(host, options.tls(), methods, new OpenJobs());
     }

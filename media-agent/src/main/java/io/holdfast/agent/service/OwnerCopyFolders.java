@@ -13,6 +13,7 @@ import io.holdfast.agent.piece.JobStorage;
 import io.holdfast.agent.piece.PieceReader;
 import io.holdfast.agent.proto.v1.DumpCheck;
 import io.holdfast.agent.proto.v1.Outcome;
+import io.holdfast.agent.stream.HookRunner;
 import io.holdfast.chunk.ClientKeys;
 import io.holdfast.common.DurableFile;
 import io.holdfast.standard.FormatException;
@@ -44,7 +45,7 @@ import org.slf4j.LoggerFactory;
  * same client. Only folders go that this agent has made itself, and noted.
  *
  * <p>A test is read back and compared with its piece, and its databases are loaded. Where its output says {@code program:NAME}, that one of the agent's {@link
- * BackupHooks} is told each step in {@code HOLDFAST_STEP}: {@code prepare} before anything is written, {@code start} when all is the
+ * HookRunner} is told each step in {@code HOLDFAST_STEP}: {@code prepare} before anything is written, {@code start} when all is the
  * same, and {@code remove} before the folder goes. Thread-safe.
  */
 final class OwnerCopyFolders {
@@ -55,7 +56,7 @@ final class OwnerCopyFolders {
     private static final String TEST = "test";
 
     private final Path notes;
-    private final BackupHooks hooks;
+    private final HookRunner hooks;
     private final DumpLoadCheck dumps;
     private final IsolatedPieceJobs children;
     private final ClientKeys keys;
@@ -122,8 +123,7 @@ final class OwnerCopyFolders {
         this.dumps = new DumpLoadCheck(options.dataDir());
         this.notes = options.dataDir().resolve("copies");
         this.hooks =
-                new BackupHooks(
-                        options.dataDir().resolve("hooks"), "agent", "owner's test program");
+                new HookRunner(options.dataDir().resolve("hooks"), "agent", "owner's test program");
         this.keys = options.keys().get();
         this.clock = options.clock();
     }

@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.holdfast.agent.piece.JobMonitor;
+import io.holdfast.agent.stream.HookRunner;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -38,7 +39,7 @@ class BackupHooksTest {
     }
 
     private void run(String name, Duration limit) throws IOException {
-        new BackupHooks(folder).run(name, limit, Map.of("HOLDFAST_LEVEL", "full"), monitor, true);
+        new HookRunner(folder).run(name, limit, Map.of("HOLDFAST_LEVEL", "full"), monitor, true);
     }
 
     @Test

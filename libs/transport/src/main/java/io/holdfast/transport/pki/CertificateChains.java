@@ -11,6 +11,9 @@ import java.util.List;
 /** Parses the certificate chains that messages carry. */
 public final class CertificateChains {
 
+    /** Most bytes of an answer: a parsed certificate may take a hundred times its size. */
+    public static final int MAX_ANSWER = 64 << 10;
+
     private static final int MAX_CHAIN = 4;
     private static final int MAX_CERTIFICATE = 16 << 10;
 

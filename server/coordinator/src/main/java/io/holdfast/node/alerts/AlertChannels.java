@@ -1,6 +1,6 @@
 package io.holdfast.node.alerts;
 
-import io.holdfast.agent.service.BackupHooks;
+import io.holdfast.agent.stream.HookRunner;
 import io.holdfast.node.init.AlertSecret;
 import io.holdfast.standard.AlertResource;
 import io.holdfast.standard.FormatException;
@@ -60,14 +60,14 @@ final class AlertChannels implements AlertTransport {
     private final Path trusted;
     private final PrivateKey key;
     private final Duration limit;
-    private final BackupHooks hooks;
+    private final HookRunner hooks;
 
     AlertChannels(String self, Path data, PrivateKey key, Duration limit) {
         this.self = self;
         this.trusted = data.resolve(TRUSTED);
         this.key = key;
         this.limit = limit;
-        this.hooks = new BackupHooks(data.resolve("hooks"), "node", "alert");
+        this.hooks = new HookRunner(data.resolve("hooks"), "node", "alert");
     }
 
     @Override

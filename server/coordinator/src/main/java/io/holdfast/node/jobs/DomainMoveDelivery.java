@@ -6,7 +6,6 @@ import io.holdfast.agent.proto.v1.CertificatesGrpc;
 import io.holdfast.agent.proto.v1.DomainMove;
 import io.holdfast.agent.proto.v1.TellReply;
 import io.holdfast.agent.proto.v1.TellRequest;
-import io.holdfast.agent.service.CertificateService;
 import io.holdfast.node.api.ApiException;
 import io.holdfast.node.init.AgentPublicKey;
 import io.holdfast.node.init.DomainMoveFields;
@@ -16,6 +15,7 @@ import io.holdfast.replication.state.JobRecord;
 import io.holdfast.standard.ClientResource;
 import io.holdfast.standard.Resource;
 import io.holdfast.standard.Site;
+import io.holdfast.transport.pki.CertificateChains;
 import io.holdfast.transport.wire.RemoteException;
 import io.holdfast.transport.wire.WireCodec;
 import java.time.Duration;
@@ -89,7 +89,7 @@ public final class DomainMoveDelivery {
                     CertificatesGrpc.newBlockingStub(
                                     peers.agent(JobPlanner.agentOf(lookup, job), job.client())
                                             .getChannel())
-                            .withMaxInboundMessageSize(CertificateService.MAX_ANSWER)
+                            .withMaxInboundMessageSize(CertificateChains.MAX_ANSWER)
                             .withDeadlineAfter(ANSWER.toMillis(), TimeUnit.MILLISECONDS)
                             .tell(TellRequest.newBuilder().setMove(move.get()).build());
         } catch (StatusRuntimeException e) {

@@ -23,7 +23,7 @@ import io.holdfast.replication.state.ExpiredPiece;
 import io.holdfast.replication.state.GcRun;
 import io.holdfast.replication.state.ReplicationStatus;
 import io.holdfast.standard.Epoch;
-import io.holdfast.storage.client.GcClient;
+import io.holdfast.storage.service.GcClient;
 import io.holdfast.transport.wire.RemoteException;
 import io.holdfast.transport.wire.WireCodec;
 import java.util.ArrayList;

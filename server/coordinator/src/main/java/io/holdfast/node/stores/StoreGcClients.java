@@ -20,7 +20,7 @@ import io.holdfast.replication.state.StateCommand;
 import io.holdfast.standard.DeviceResource;
 import io.holdfast.standard.Endpoint;
 import io.holdfast.standard.Site;
-import io.holdfast.storage.client.GcClient;
+import io.holdfast.storage.service.GcClient;
 import io.holdfast.storage.service.GcService;
 import io.holdfast.transport.wire.RemoteException;
 import io.holdfast.transport.wire.WireCodec;

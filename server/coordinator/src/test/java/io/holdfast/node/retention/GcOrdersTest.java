@@ -25,7 +25,7 @@ import io.holdfast.standard.DeviceResource;
 import io.holdfast.standard.Endpoint;
 import io.holdfast.standard.ReplicationResource;
 import io.holdfast.standard.Site;
-import io.holdfast.storage.client.GcClient;
+import io.holdfast.storage.service.GcClient;
 import io.holdfast.transport.wire.WireCodec;
 import java.time.Duration;
 import java.util.ArrayList;

@@ -2,7 +2,7 @@ package io.holdfast.node.stores;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.holdfast.storage.client.GcClient;
+import io.holdfast.storage.service.GcClient;
 import java.util.Collections;
 import java.util.List;
 import java.util.UUID;

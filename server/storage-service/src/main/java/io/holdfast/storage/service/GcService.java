@@ -36,7 +36,6 @@ import io.holdfast.chunk.gc.GcState;
 import io.holdfast.chunk.gc.StoreVerifier;
 import io.holdfast.common.SecurityAlarms;
 import io.holdfast.standard.Epoch;
-import io.holdfast.storage.client.GcClient;
 import io.holdfast.transport.auth.RequestContextCheck;
 import io.holdfast.transport.epoch.EpochGuard;
 import io.holdfast.transport.tls.PeerIdentity;

@@ -22,7 +22,6 @@ import io.holdfast.common.SecurityAlarms;
 import io.holdfast.standard.Endpoint;
 import io.holdfast.standard.Epoch;
 import io.holdfast.standard.Site;
-import io.holdfast.storage.client.GcClient;
 import io.holdfast.storage.client.StorageClient;
 import io.holdfast.storage.client.StorageSession;
 import io.holdfast.transport.epoch.EpochGuard;

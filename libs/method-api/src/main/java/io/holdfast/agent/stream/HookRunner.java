@@ -1,8 +1,6 @@
-package io.holdfast.agent.service;
+package io.holdfast.agent.stream;
 
 import io.holdfast.agent.piece.JobMonitor;
-import io.holdfast.agent.stream.AdminConfigFiles;
-import io.holdfast.agent.stream.ProgramOutput;
 import io.holdfast.standard.BackupRules;
 import java.io.IOException;
 import java.io.InputStream;
@@ -22,7 +20,7 @@ import java.util.function.Consumer;
  * a name alone, and no command: the program lies in a folder of the agent, where nobody but the agent's user and root may
  * write. A node runs the programs of alerts in the same way. Thread-safe.
  */
-public final class BackupHooks {
+public final class HookRunner {
     private static final long POLL_MILLIS = 100;
 
     /**
@@ -38,7 +36,7 @@ public final class BackupHooks {
     private final String namer;
 
     /** @param folder where an agent's programs are; it need not exist */
-    BackupHooks(Path folder) {
+    public HookRunner(Path folder) {
         this(folder, "agent", "client");
     }
 
@@ -48,7 +46,7 @@ public final class BackupHooks {
      * @param runner who runs them, for errors: {@code node}
      * @param namer what names them, for errors: {@code alert}
      */
-    public BackupHooks(Path folder, String runner, String namer) {
+    public HookRunner(Path folder, String runner, String namer) {
         this.folder = folder;
         this.runner = runner;
         this.namer = namer;
@@ -68,7 +66,7 @@ public final class BackupHooks {
      * @throws IOException when it is not there, may not run, fails, or takes too long: then it has been ended, with all
      *     that it had started
      */
-    void run(
+    public void run(
             String name,
             Duration limit,
             Map<String, String> tells,

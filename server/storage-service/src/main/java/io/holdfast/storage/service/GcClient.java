@@ -1,4 +1,4 @@
-package io.holdfast.storage.client;
+package io.holdfast.storage.service;
 
 import com.google.protobuf.ByteString;
 import io.grpc.Channel;

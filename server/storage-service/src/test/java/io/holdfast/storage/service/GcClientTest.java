@@ -1,4 +1,4 @@
-package io.holdfast.storage.client;
+package io.holdfast.storage.service;
 
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
