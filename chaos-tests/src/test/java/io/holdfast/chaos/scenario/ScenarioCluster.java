@@ -200,12 +200,14 @@ final class ScenarioCluster implements AutoCloseable {
                 config.toString());
     }
 
+    /** The jars of a release, and this build's {@code RemoteCliMain}, which calls only its published command. */
     private static String classPath(Path release) {
         return Stream.of(
-                        "chaos-tests/target/*",
-                        "cluster-node/target/*",
-                        "cluster-node/target/dist/lib/*")
-                .map(jars -> release.resolve(jars).toString())
+                        release.resolve("cluster-node/target/*"),
+                        release.resolve("cluster-node/target/dist/lib/*"),
+                        release.resolve("chaos-tests/target/*"),
+                        Path.of("target/classes").toAbsolutePath())
+                .map(Path::toString)
                 .collect(Collectors.joining(":"));
     }
 
