@@ -31,20 +31,20 @@ groups:
         for: 2m
         labels: {severity: critical}
         annotations:
-          summary: 'No node of {{ $labels.cluster }} is seen to lead: perhaps nobody is backed up'
+          summary: 'No node of {{ $labels.cluster }} is the leader: backups may have stopped'
           next: holdfast status
       - alert: HoldfastTwoSitesActive
         expr: count by (cluster) (count by (cluster, site) (holdfast_site{role="ACTIVE"})) > 1
         for: 2m
         labels: {severity: critical}
         annotations:
-          summary: 'Both sites of {{ $labels.cluster }} act: the older one has not heard of the failover'
+          summary: 'Both sites of {{ $labels.cluster }} are active: one has missed the failover'
           next: mend the line between the sites, or stop the older one
       - alert: HoldfastNewEpoch
         expr: max by (cluster) (holdfast_epoch) > min by (cluster) (min_over_time(holdfast_epoch[30m]))
         labels: {severity: warning}
         annotations:
-          summary: 'A site of {{ $labels.cluster }} has taken over, or gone on alone'
+          summary: 'A site of {{ $labels.cluster }} has taken over, or continued alone'
           next: holdfast status
       - alert: HoldfastNotScraped
         expr: absent(up{job="holdfast"})

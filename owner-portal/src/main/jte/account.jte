@@ -4,7 +4,7 @@
 @param SignInPages.Form model
 @template.page(stay = stay, title = "Account", at = "", content = @`
   <div class="head">
-    <div><h1>You are ${stay.self().name()}</h1><p>What you do here is signed with a key of your own, and stands in the audit log.</p></div>
+    <div><h1>You are ${stay.self().name()}</h1><p>What you do here is signed with a key of your own, and recorded in the audit log.</p></div>
     <form class="row" method="post" action="/logout">@template.kit.csrf(stay)<button class="btn">Sign out</button></form>
   </div>
   @template.accounts.wrong(model.error())

@@ -12,7 +12,7 @@
       @template.running(stay, row)
     @else
       @if(job.state().succeeded())<p class="sentence"><b>${PageFormat.count(job.progress().files(), "file")}</b>, ${Sizes.of(job.progress().sourceBytes())}, in ${PageFormat.span(job.progress().seconds())}.</p>@endif
-      @if(job.continuedBy() != null)<p><a href="/jobs/${job.continuedBy().toString()}">See how it goes on</a></p>@endif
+      @if(job.continuedBy() != null)<p><a href="/jobs/${job.continuedBy().toString()}">See the job that resumes it</a></p>@endif
       @template.hints(job)
       <form class="row" method="post" action="/systems/${String.valueOf(job.client())}/backup">@template.kit.csrf(stay)
         @if(job.state() == JobView.State.FAILED || job.state() == JobView.State.COMPLETE_WITH_WARNINGS)<button class="btn primary">Fixed, run again</button>@endif

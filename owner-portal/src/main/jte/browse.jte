@@ -6,7 +6,7 @@
 !{var system = model.system(); var at = "/systems/" + system.id() + "/restore"; var root = model.point().root();}
 @template.page(stay = stay, title = "Restore " + system.name(), at = "data", content = @`
   <div class="narrow center stack">
-    <div><a class="crumb" href="/">My data /</a><h1>What do you want back of ${system.name()}?</h1></div>
+    <div><a class="crumb" href="/">My data /</a><h1>What do you want to restore from ${system.name()}?</h1></div>
     @template.missing(model)
     <form class="row bottom" action="${at}">@template.points(stay, model)<input type="hidden" name="path" value="${model.path()}"><button class="btn">Show</button></form>
     <form class="stack" method="post" action="${at}">@template.kit.csrf(stay)
@@ -29,7 +29,7 @@
         </ul>
         <p class="note">Tick what you want on this page, or nothing for the whole folder. @if(model.entries().size() > OwnerRestorePages.ROWS)<a href="${model.link(model.path()) + "&skip=" + (model.skip() + OwnerRestorePages.ROWS)}">Next ${OwnerRestorePages.ROWS}</a>@endif</p>
       @endif
-      @if(!model.point().dumps().isEmpty())<p class="note">Of ${String.join(", ", model.point().dumps())} you get the files of a dump, in a new folder. The backup team can bring a database itself back.</p>@endif
+      @if(!model.point().dumps().isEmpty())<p class="note">Of ${String.join(", ", model.point().dumps())} you get the files of a dump, in a new folder. The backup team can restore the database itself.</p>@endif
       @template.where(stay, system, model.others())
       <div class="row"><button class="btn primary">Continue</button><a class="btn quiet" href="/">Not now</a></div>
     </form>

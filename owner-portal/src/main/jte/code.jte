@@ -2,10 +2,10 @@
 @import io.holdfast.portal.*
 @param PortalRequest stay
 @param SignInPages.Form model
-@template.door(stay = stay, title = "Type the code of your app", action = "/login/code", error = model.error(), content = @`
+@template.door(stay = stay, title = "Type the code from your app", action = "/login/code", error = model.error(), content = @`
   <input type="hidden" name="ticket" value="${model.subject()}">
   <div class="field"><label for="code">Code</label><input id="code" name="code" class="mono" autocomplete="one-time-code" autocapitalize="off" spellcheck="false" aria-describedby="lost" required autofocus>
-    <span class="note" id="lost">No phone? Type one of your spare codes. Without these, the backup team makes you a new link.</span></div>
+    <span class="note" id="lost">No phone? Type one of your spare codes. Without these, the backup team can send you a new link.</span></div>
   <button class="btn primary">Sign in</button>
-  <a href="/login">Begin again</a>
+  <a href="/login">Start again</a>
 `)

@@ -30,7 +30,7 @@
           @endif
           <p class="soft">
             @if(system.nextBackup() != null)Next backup @template.when(stay, system.nextBackup()).
-            @elseif(system.retired())It is backed up no more.
+            @elseif(system.retired())It is no longer backed up.
             @elseif(String.valueOf(system.idle()).startsWith("SUSPENDED"))Its backups wait until the main site is back.
             @else No backup is planned.@endif
             @if(verdict != null && verdict.flaw() == null)Tested by ${verdict.by()} on ${stay.date(verdict.judgement().test().began())}.@endif
@@ -54,8 +54,8 @@
           <span class="note">${card.days()}</span>
           <div class="row">
             @if(card.history().points() != 0)<a class="btn" href="${at}/restore">@template.kit.i("restore")Restore</a>@endif
-            @if(!system.retired())<form method="post" action="${at}/backup">@template.kit.csrf(stay)<button class="btn" title="Reads every file, as before patching. The system goes on as usual.">@template.kit.i("play")Back up now</button></form>@endif
-            @if(system.undecided() != null)<a class="btn primary" href="/jobs/${system.undecided().toString()}">@template.kit.i("seal")Judge the test</a>
+            @if(!system.retired())<form method="post" action="${at}/backup">@template.kit.csrf(stay)<button class="btn" title="Reads every file, as before patching. The system continues as usual.">@template.kit.i("play")Back up now</button></form>@endif
+            @if(system.undecided() != null)<a class="btn primary" href="/jobs/${system.undecided().toString()}">@template.kit.i("seal")Review the test</a>
             @elseif(card.history().points() != 0 && standing.daysLeft() <= 14)<a class="btn primary" href="${at}/test">@template.kit.i("seal")Test a restore</a>@endif
           </div>
         </div>
@@ -63,5 +63,5 @@
     @endfor
   </div>
   @if(model.all().size() > model.skip() + MyDataPage.CARDS)<p class="space2"><a class="btn" href="/?skip=${model.skip() + MyDataPage.CARDS}">Next systems</a></p>@endif
-  @if(!model.all().isEmpty())<p class="note space2">Is one of your systems missing? Tell the backup team. <a href="/settings">Choose what you are told of</a></p>@endif
+  @if(!model.all().isEmpty())<p class="note space2">Is one of your systems missing? Tell the backup team. <a href="/settings">Notification settings</a></p>@endif
 `)

@@ -11,7 +11,7 @@
         <li>@template.kit.i("info")As it was on ${stay.date(test.point())}</li>
         @if(back)
           <li><span class="good">@template.kit.i("check")</span>${CertificationLabel.amount(test)}</li>
-          <li><span class="good">@template.kit.i("check")</span>Read back and compared by hash<span class="num">all the same</span></li>
+          <li><span class="good">@template.kit.i("check")</span>Read back and compared by hash<span class="num">all identical</span></li>
       @for(var database : model.databases())<li>@template.kit.i("info")<span><b class="path">${database.path()}</b>: ${database.message()}</span></li>@endfor
           @if(test.program() != null)<li><span class="good">@template.kit.i("check")</span>Started by ${test.program()}<span class="num">without an error</span></li>@endif
         @endif
@@ -20,7 +20,7 @@
       @template.hints(model.step().job())
       @if(!model.said().isEmpty())<p class="notice">@template.kit.i("info")<span class="said"><b>${test.program()} says:</b> ${String.join("\n", model.said())}</span></p>@endif
       @if(back && !test.job().equals(system.undecided()))<p>There is a newer test of ${system.name()}, so the folder of this one may be gone. <a href="/tests">See that test</a>.</p>
-      @elseif(back)<p>Look for yourself before you answer: on ${model.step().job().clientName()}, in <b class="path">${test.target()}</b>. That folder goes with the next test.</p>
+      @elseif(back)<p>Look for yourself before you answer: on ${model.step().job().clientName()}, in <b class="path">${test.target()}</b>. That folder is deleted by the next test.</p>
       @else<p><a href="/systems/${system.id().toString()}/test">Fixed, test again</a>; or tell the backup team here.</p>@endif
       <div class="field"><label for="comment">Comment <small>(may stay empty)</small></label><textarea id="comment" name="comment" maxlength="${OwnerApi.Judgement.MOST_CHARS}"></textarea></div>
       <%-- Both answers look alike: the owner decides, not the design. --%>
@@ -35,7 +35,7 @@
     <div class="verdict narrow center ${counts && standing.tone().equals("good") ? "good" : ""}">
       @template.kit.i(verdict.judgement().satisfied() ? "seal" : "mail")
       <h1>${counts ? standing.title() : "This test has its verdict: " + CertificationLabel.said(verdict)}</h1>
-      <p>${!counts ? "A later test counts now." : verdict.judgement().satisfied() ? "The verdict " + (standing.daysLeft() > 0 ? "is " : "") + standing.life() + "." : "The backup team is shown that, with your comment, until somebody is satisfied with a new test."}</p>
+      <p>${!counts ? "A later test counts now." : verdict.judgement().satisfied() ? "The verdict " + (standing.daysLeft() > 0 ? "is " : "") + standing.life() + "." : "The backup team sees this, with your comment, until somebody is satisfied with a new test."}</p>
       <a class="btn" href="/systems/${system.id().toString()}">See the evidence</a>
       @if(!verdict.judgement().satisfied())<a class="btn" href="/systems/${system.id().toString()}/messages">See what they answer</a>@endif
     </div>

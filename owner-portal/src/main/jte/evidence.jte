@@ -37,6 +37,6 @@
       @template.backups.strip(model.history().strip())
       <p class="soft path">${model.history().strip().isEmpty() ? "" : DailyStatusChart.label(model.history().strip()) + "."} Of ${String.join(", ", system.sources())}.</p>
     </section>
-    <footer class="note block">Owner: ${system.owner()} (${String.join(", ", system.people())}). Made at ${PageFormat.exact(Moment.of(stay.now().toEpochMilli() * 1000))} for ${stay.self().name()}. Each verdict also stands in the cluster's audit log, under its job.</footer>
+    <footer class="note block">Owner: ${system.owner()} (${String.join(", ", system.people())}). Made at ${PageFormat.exact(Moment.of(stay.now().toEpochMilli() * 1000))} for ${stay.self().name()}. Each verdict also appears in the cluster's audit log, under its job.</footer>
   </article>
 `)

@@ -12,5 +12,5 @@
   <div class="field"><label for="name">Name</label><input id="name" name="name" value="${stay.field("name")}" autocomplete="username" autocapitalize="off" spellcheck="false" required autofocus="${stay.field("name").isEmpty()}"></div>
   <div class="field"><label for="password">Password</label><input id="password" name="password" type="password" autocomplete="current-password" required autofocus="${!stay.field("name").isEmpty()}"></div>
   <button class="${provider.isEmpty() ? "btn primary" : "btn"}">Sign in</button>
-  <p class="note">No account, or locked out? The backup team makes you a link.</p>
+  <p class="note">No account, or locked out? The backup team can send you a link.</p>
 `)

@@ -18,14 +18,14 @@
   </form>
   <article class="card report">
     <header class="head"><div><h1>Backups of ${lines.size() == 1 ? lines.getFirst().system().name() : PageFormat.count(lines.size(), "system")}, last ${BackupReport.period(model.days())}</h1>
-      <p>${stay.day(model.first())} to ${stay.day(model.last())}, in days of UTC. For ${stay.self().name()}.</p></div></header>
+      <p>${stay.day(model.first())} to ${stay.day(model.last())}, UTC. For ${stay.self().name()}.</p></div></header>
     @if(!model.complete())<p class="notice warn">@template.kit.i("warn")<span><b>These numbers are not complete.</b> The portal is still fetching jobs from the backup cluster.</span></p>@endif
     @if(rated.due() > 0)<p class="sentence">Of <b>${PageFormat.count(rated.due(), "backup")}</b>, <b>${rated.percent()}</b> were good.@if(total.restoresFailed() > 0) <b>${PageFormat.count(total.restoresFailed(), "restore")}</b> failed.@elseif(total.restores() > 0) Every restore worked.@endif</p>@endif
     <div class="figures block space2">
       <div><span class="label">Good backups</span><b>${rated.percent()}</b><span class="soft">${PageFormat.count(total.failed())} failed, ${PageFormat.count(total.missed())} missed@if(total.cancelled() > 0); ${PageFormat.count(total.cancelled())} cancelled are not counted@endif</span></div>
       <div><span class="label">At two sites</span><b>${PageFormat.count(total.atBoth())}</b><span class="soft">of ${PageFormat.count(total.good())} good</span></div>
       <div><span class="label">Restores</span><b>${PageFormat.count(total.restores())} <small>of ${PageFormat.count(total.restores() + total.restoresFailed())}</small></b><span class="soft">${Sizes.of(total.restoredBytes())}, tests among them</span></div>
-      <div><span class="label">Newly stored</span><b>${Sizes.of(total.storedBytes())}</b><span class="soft">without what was there</span></div>
+      <div><span class="label">Newly stored</span><b>${Sizes.of(total.storedBytes())}</b><span class="soft">after deduplication</span></div>
     </div>
     @if(!lines.isEmpty() && !lines.getFirst().strip().isEmpty())
       <section class="block" aria-labelledby="h-days"><header><h2 id="h-days">Every day</h2><span class="soft">tall: at two sites; medium: at one; short: failed; hollow: missed</span></header>
@@ -55,6 +55,6 @@
     @if(!model.verdicts().isEmpty())
       <section class="block" aria-labelledby="h-tests"><header><h2 id="h-tests">${model.chosen().isEmpty() ? "The last restore test of each" : "Restore tests"}</h2></header>@template.verdicts(stay, model.verdicts())</section>
     @endif
-    <footer class="note block">Made at ${PageFormat.exact(Moment.of(stay.now().toEpochMilli() * 1000))} from this portal's statistics. Each verdict also stands in the cluster's audit log.</footer>
+    <footer class="note block">Made at ${PageFormat.exact(Moment.of(stay.now().toEpochMilli() * 1000))} from this portal's statistics. Each verdict also appears in the cluster's audit log.</footer>
   </article>
 `)

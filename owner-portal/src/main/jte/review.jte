@@ -11,15 +11,15 @@
     <p class="sentence path"><b>${chosen.what()}</b> of ${model.system().name()}, as it was on <b>${stay.date(chosen.piece().backupTime())}</b>, goes to ${model.place()}.</p>
     @if(step.isRunning())
       <progress class="tall" aria-label="Checked"></progress>
-      <p class="soft">Nothing is written. <a href="${stay.address()}">Look again</a></p>
+      <p class="soft">Nothing is written. <a href="${stay.address()}">Refresh</a></p>
     @else
       @if(counted != null)
         <ul class="steps">
           <li>@template.kit.i("info")${PageFormat.count(counted.files(), "file")} to write<span class="num">${Sizes.of(counted.bytes())}</span></li>
-          @if(counted.free() >= counted.bytes())<li><span class="good">@template.kit.i("check")</span>There is room<span class="num">${Sizes.of(counted.free())} free</span></li>
-          @else<li><span class="warn">@template.kit.i("warn")</span>There may not be enough room<span class="num">${counted.free() < 0 ? "unknown" : Sizes.of(counted.free()) + " free"}</span></li>@endif
+          @if(counted.free() >= counted.bytes())<li><span class="good">@template.kit.i("check")</span>There is enough free space<span class="num">${Sizes.of(counted.free())} free</span></li>
+          @else<li><span class="warn">@template.kit.i("warn")</span>There may not be enough free space<span class="num">${counted.free() < 0 ? "unknown" : Sizes.of(counted.free()) + " free"}</span></li>@endif
           @if(counted.kept() > 0)<li>@template.kit.i("info")${PageFormat.count(counted.kept(), "file")} left untouched</li>@endif
-          @if(step.replaces())<li><span class="warn">@template.kit.i("warn")</span>${PageFormat.count(counted.replaced(), "file")} would be overwritten<span class="num">this cannot be taken back</span></li>
+          @if(step.replaces())<li><span class="warn">@template.kit.i("warn")</span>${PageFormat.count(counted.replaced(), "file")} would be overwritten<span class="num">this cannot be undone</span></li>
           @else<li><span class="good">@template.kit.i("check")</span>Nothing is overwritten</li>@endif
           @if(!counted.caution().isEmpty() && job.state() == JobView.State.COMPLETE)<li><span class="warn">@template.kit.i("warn")</span><span>Its agent says: ${counted.caution()}</span></li>@endif
         </ul>

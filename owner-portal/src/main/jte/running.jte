@@ -5,6 +5,6 @@
 @param JobSearchApi.Row job
 <div class="stack">
   @template.backups.progress(job, "tall")
-  <p class="soft">${JobLabels.note(job)}. You may close this page: it goes on.</p>
+  <p class="soft">${JobLabels.note(job)}. You may close this page: it continues.</p>
   <form method="post" action="/jobs/${job.id().toString()}/cancel">@template.kit.csrf(stay)<button class="btn">Cancel</button></form>
 </div>

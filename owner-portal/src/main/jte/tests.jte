@@ -3,9 +3,9 @@
 @param PortalRequest stay
 @param java.util.List<OwnerApi.Owned> model
 @template.page(stay = stay, title = "Restore tests", at = "tests", content = @`
-  <div class="head"><div><h1>Restore tests</h1><p>A backup is worth what comes back from it. You decide whether it is good enough.</p></div></div>
+  <div class="head"><div><h1>Restore tests</h1><p>Test that your backups can be restored. You decide whether the result is good enough.</p></div></div>
   @if(model.isEmpty())
-    <p>No system is yours yet.</p>
+    <p>No systems are assigned to you yet.</p>
   @else
     <div class="card"><ul class="verdicts">
       @for(var system : model)
@@ -16,7 +16,7 @@
           <div>@if(system.until() != null)<meter min="0" max="${system.lifeDays()}" low="14" optimum="${system.lifeDays()}" value="${standing.daysLeft()}" aria-label="${standing.daysLeft()} of ${system.lifeDays()} days left"></meter><small>${standing.life()}</small>
             @elseif(standing.tone().equals("bad"))<small><a href="${at}/messages">${system.message() != null && !system.message().ofOwner() && system.message().at().micros() > verdict.at().micros() ? "The backup team has answered" : "The backup team knows"}</a></small>@endif</div>
           <div class="p2">@if(verdict != null && verdict.flaw() == null)${verdict.by()}, ${stay.date(verdict.judgement().test().began())}<small>${CertificationLabel.amount(verdict.judgement().test())}</small>@endif</div>
-          @if(system.undecided() != null)<a class="btn primary" href="/jobs/${system.undecided().toString()}">Judge it</a>
+          @if(system.undecided() != null)<a class="btn primary" href="/jobs/${system.undecided().toString()}">Review it</a>
           @else<a class="btn" href="${at}/test">${verdict == null ? "Test now" : "Test again"}</a>@endif
         </li>
       @endfor

@@ -10,7 +10,7 @@
     <p class="soft space">Or type this key: <code id="secret">${model.draft().secret()}</code></p>
   </section>
   <section class="block" aria-labelledby="h-spare"><header><h2 id="h-spare">2. Put these spare codes on paper</h2></header>
-    <p class="soft">Each stands in for the phone once. They are shown only now.</p>
+    <p class="soft">Each replaces the phone once. They are shown only now.</p>
     <ul class="mono space" id="spares">@for(String spare : model.draft().spares())<li>${spare}</li>@endfor</ul>
   </section>
 </div>

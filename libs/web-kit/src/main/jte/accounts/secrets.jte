@@ -10,7 +10,7 @@
     <form class="stack secrets" method="post" action="/account/password">
       @template.kit.csrf(visit)
       <input value="${name}" autocomplete="username" hidden>
-      <div class="field"><label for="password">Present password</label><input id="password" name="password" type="password" autocomplete="current-password" required></div>
+      <div class="field"><label for="password">Current password</label><input id="password" name="password" type="password" autocomplete="current-password" required></div>
       @template.accounts.choose()
       <div><button class="btn">Change the password</button></div>
     </form>

@@ -6,7 +6,7 @@
 @param AccountPages.Own model
 @template.kit.page(visit = visit, title = "Account", content = @`
 <div class="head">
-  <div><h1>You are ${visit.name()}, ${visit.rights().title()}</h1><p>This session ends in ${PageFormat.span(java.time.Duration.between(visit.now(), model.until()).toSeconds())}. What you do is signed with a key of your own, and stands in the audit log.</p></div>
+  <div><h1>You are ${visit.name()}, ${visit.rights().title()}</h1><p>This session ends in ${PageFormat.span(java.time.Duration.between(visit.now(), model.until()).toSeconds())}. What you do is signed with a key of your own, and recorded in the audit log.</p></div>
   <form class="row" method="post" action="/logout">@template.kit.csrf(visit)<button class="btn">Sign out</button></form>
 </div>
 @template.accounts.wrong(model.error())

@@ -3,9 +3,9 @@
 @import io.holdfast.node.console.accounts.*
 @param ConsoleRequest visit
 @param LoginPages.Form model
-@template.accounts.door(visit = visit, title = "Type the code of your app", action = "/login/code", error = model.error(), content = @`
+@template.accounts.door(visit = visit, title = "Type the code from your app", action = "/login/code", error = model.error(), content = @`
   <input type="hidden" name="ticket" value="${model.subject()}">
   <div class="field"><label for="code">Code</label><input id="code" name="code" class="mono" autocomplete="one-time-code" autocapitalize="off" spellcheck="false" aria-describedby="lost" required autofocus>
-    <span class="note" id="lost">No phone? Type one of your spare codes. Without these, an administrator makes you a new link.</span></div>
+    <span class="note" id="lost">No phone? Type one of your spare codes. Without these, an administrator can send you a new link.</span></div>
   <button class="btn primary">Sign in</button>
 `)

@@ -13,7 +13,7 @@
   <div class="field"><label for="password">Password</label><input id="password" name="password" type="password" autocomplete="current-password" required autofocus="${!visit.field("name").isEmpty()}"></div>
   <button class="${model.subject().isEmpty() ? "btn primary" : "btn"}">Sign in</button>
   <details class="note"><summary>No account, or locked out?</summary>
-    <p class="space">An administrator makes you a link, on the page Access or with one of these:</p>
+    <p class="space">An administrator can create a link, on the page Access or with one of these:</p>
     @template.kit.cli("holdfast user add NAME --role ROLE")
     @template.kit.cli("holdfast user set NAME --reset")
   </details>

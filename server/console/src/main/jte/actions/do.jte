@@ -24,14 +24,14 @@
       @elseif(outcome.parts().size() > 1)<p class="said">${part.text()}</p>
       @else<pre class="log printed ${part.isTable() ? "columns" : "said"}" tabindex="0" role="region" aria-label="Output">${part.text()}</pre>@endif
     @endfor
-    @if(running && outcome.parts().isEmpty())<p class="soft">It has said nothing yet.</p>@endif
-    @if(run.isCut())<p class="warn">It has written more than the console keeps: the end is missing. Ask for less, or run it in a shell.</p>@endif
-    @if(outcome.shortened())<p class="soft">The middle is left out on this page. @if(!run.notes().isBlank())<a href="${run.address("")}&amp;download=notes">Download its messages</a>@endif</p>@endif
+    @if(running && outcome.parts().isEmpty())<p class="soft">No output yet.</p>@endif
+    @if(run.isCut())<p class="warn">The output exceeds the console's limit: the end is missing. Ask for less, or run it in a shell.</p>@endif
+    @if(outcome.shortened())<p class="soft">The middle is omitted on this page. @if(!run.notes().isBlank())<a href="${run.address("")}&amp;download=notes">Download its messages</a>@endif</p>@endif
   </div>
   @if(running)
     <form class="row" method="post" action="${run.address(model.back())}">@template.kit.csrf(visit)
-      <a class="btn" href="${run.address(model.back())}">Look again</a><button class="btn">@template.kit.i("stop")Stop waiting</button>
-      <span class="note">You may leave this page. What it has begun in the cluster goes on in any case.</span></form>
+      <a class="btn" href="${run.address(model.back())}">Refresh</a><button class="btn">@template.kit.i("stop")Stop waiting</button>
+      <span class="note">You may leave this page. Work already started in the cluster continues.</span></form>
   @elseif(form == null)
     <div class="row"><a class="btn primary" href="${back}">Continue</a>
       @if(model.is(CommandRun.State.WAITING))<a class="btn" href="/approvals">Approvals</a>@endif
@@ -49,7 +49,7 @@
       @if(model.lostSecret())<p class="warn">No passphrase or password is kept: type it again.</p>@endif
       @if(confirming)
         <input type="hidden" name="confirms" value="${outcome.run().id()}">
-        <div class="confirm"><label for="confirm">Type the cluster's name, <b>${visit.place().cluster()}</b>, to go on</label>
+        <div class="confirm"><label for="confirm">Type the cluster's name, <b>${visit.place().cluster()}</b>, to confirm</label>
           <input id="confirm" name="confirm" data-expect="${visit.place().cluster()}" required autocomplete="off" autocapitalize="off" spellcheck="false"></div>
       @endif
       <div class="row"><button class="btn primary ${confirming ? "danger" : ""}">${form.title()}</button><a class="btn quiet" href="${back}">Cancel</a></div>

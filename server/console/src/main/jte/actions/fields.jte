@@ -6,7 +6,7 @@
 @param boolean unfolded = false
 @param gg.jte.Content buttons
 @template.kit.csrf(visit)
-@if(!form.unknown().isEmpty())<div class="notice warn">@template.kit.i("warn")<div><b>Names and present values cannot be shown.</b> ${form.unknown()}</div></div>@endif
+@if(!form.unknown().isEmpty())<div class="notice warn">@template.kit.i("warn")<div><b>Names and current values cannot be shown.</b> ${form.unknown()}</div></div>@endif
 @if(form.offer().edits())<input type="hidden" name="0" value="${form.fields().getFirst().value()}">@endif
 @for(var field : form.shown(false))@if(field.input().key().equals(FormField.ROLES))@template.actions.roles(field)@else@template.actions.field(visit, field)@endif@endfor
 @if(!form.shown(true).isEmpty())

@@ -5,9 +5,9 @@
 @param java.util.List<CommandRun> model
 !{var offers = ConsoleCommand.all().stream().filter(o -> CommandRunner.may(visit, o.words())).toList();}
 @template.kit.page(visit = visit, title = "All commands", content = @`
-<div class="head"><div><h1>You can run ${PageFormat.count(offers.size(), "command")} here</h1><p>Each form runs the very command that it shows, with your key and your rights.</p></div></div>
+<div class="head"><div><h1>You can run ${PageFormat.count(offers.size(), "command")} here</h1><p>Each form runs the exact command that it shows, with your key and your permissions.</p></div></div>
 @if(!model.isEmpty())
-  <section class="block" id="runs" data-live aria-labelledby="runs-title"><header><h2 id="runs-title">Yours, lately</h2><span class="soft">on node ${visit.place().node()}; nobody else sees them</span></header>
+  <section class="block" id="runs" data-live aria-labelledby="runs-title"><header><h2 id="runs-title">Your recent commands</h2><span class="soft">on node ${visit.place().node()}; nobody else sees them</span></header>
     <ul class="steps">@for(var run : model)
       <li><span class="${run.state().tone()}">@template.kit.tone(run.state().tone())</span><a class="mono clip" href="${run.address("")}">${run.line().substring(0, Math.min(200, run.line().length()))}</a><span class="soft">${run.state().words()}</span></li>
     @endfor</ul></section>

@@ -7,12 +7,12 @@
 !{var admin = visit.rights().may(Permission.ADMINISTER); var needs = ListSlice.of(model.needs(), visit.field("things"));}
 @template.kit.page(visit = visit, title = "Alerts", content = @`
 <div class="head">
-  <div id="head" data-live><h1>${model.title()}</h1><p>As node ${visit.status().node()} sees it. People are told once when something begins, and once when it is over.</p></div>
+  <div id="head" data-live><h1>${model.title()}</h1><p>As node ${visit.status().node()} sees it. Alerts are sent once when a problem starts and once when it is resolved.</p></div>
   <div class="row">@template.kit.cli("holdfast status")
     @if(admin)<a class="btn primary" href="${PageLinks.to("/do/alert/add", "back", "/alerts")}">@template.kit.i("plus")Add an alert…</a>@endif</div>
 </div>
-<section class="block" id="things" data-live><header><h2>Needs somebody</h2></header>
-  @if(needs.total() == 0)<p class="soft">Nothing. A failed or missed backup, a silent node or a full disk would stand here.</p>@else
+<section class="block" id="things" data-live><header><h2>Needs attention</h2></header>
+  @if(needs.total() == 0)<p class="soft">Nothing. A failed or missed backup, a stopped node or a full disk would appear here.</p>@else
     <ul class="steps asks">
       @for(var need : needs.shown())
         !{var todo = ActionItem.of(need);}
@@ -25,12 +25,12 @@
 </section>
 @if(model.routes().isPresent())
   !{var ways = ListSlice.of(model.routes().get(), visit.field("alerts"));}
-  <section class="block" id="alerts" data-live><header><h2>Who is told</h2>@template.kit.cli("holdfast alert list")</header>
+  <section class="block" id="alerts" data-live><header><h2>Who is notified</h2>@template.kit.cli("holdfast alert list")</header>
     @if(ways.total() == 0)
-      <div class="empty">@template.kit.i("mail")<h3>Nobody is told</h3><p>Until there is an alert, a failed backup is seen only by whoever looks. An alert goes by mail, Slack, Teams, a webhook or a program.</p></div>
+      <div class="empty">@template.kit.i("mail")<h3>Nobody is notified</h3><p>Without an alert, a failed backup can go unnoticed. Alerts are sent by mail, Slack, Teams, a webhook or a program.</p></div>
     @else
       <table>
-        <thead><tr><th>Alert</th><th class="p2">Tells</th><th><span class="sr">Actions</span></th></tr></thead>
+        <thead><tr><th>Alert</th><th class="p2">Reports</th><th><span class="sr">Actions</span></th></tr></thead>
         <tbody>
         @for(var way : ways.shown())
           <tr><td class="anywhere grow"><b>${way.name()}</b> @if(!way.problem().isEmpty())@template.kit.badge("bad", "fails")@endif<small>${way.to()}</small><small class="bad">${way.problem()}</small></td>

@@ -15,11 +15,11 @@
 </div>
 <form class="filters" role="search" action="/audit">
   <div class="search">@template.kit.i("search")<input type="search" name="text" value="${asked.text()}" placeholder="Client, action, address" aria-label="Client, action or address"></div>
-  <input class="auto" name="who" size="12" value="${asked.who()}" placeholder="Person" aria-label="Person">
+  <input class="auto" name="who" size="12" value="${asked.who()}" placeholder="User" aria-label="User">
   <select class="auto" name="result" aria-label="Result"><option value="">Every result</option>
     @for(var result : io.holdfast.standard.Deed.Result.values())<option selected="${result.word().equals(asked.result())}">${result.word()}</option>@endfor
   </select>
-  <select class="auto" name="days" aria-label="Period"><option value="">Ever</option>
+  <select class="auto" name="days" aria-label="Period"><option value="">Any time</option>
     @for(var days : java.util.List.of("1", "7", "30", "365"))<option value="${days}" selected="${days.equals(asked.days())}">Last ${days.equals("1") ? "24 hours" : days + " days"}</option>@endfor
   </select>
   <button class="btn">Show</button>
@@ -27,10 +27,10 @@
 </form>
 <div id="list" data-live>
   @for(var problem : found.problems())<div class="notice warn">@template.kit.i("warn")<div>${problem}.</div></div>@endfor
-  @if(!found.noted().isEmpty())<div class="notice">@template.kit.i("clock")<div>What has no number is kept by node ${found.node()} alone. It enters when a node leads; a sum, within five minutes.</div></div>@endif
+  @if(!found.noted().isEmpty())<div class="notice">@template.kit.i("clock")<div>Entries without a number are queued on node ${found.node()}. They are added once there is a leader; summaries within five minutes.</div></div>@endif
   @if(model.rows().isEmpty())
-    <div class="empty">@template.kit.i("search")<h2>${asked.isPlain() ? "Nothing is noted yet" : "No entry matches"}</h2>
-      <p>@if(asked.isPlain())Every change, restore and log-in will stand here.@elseif(found.next() != null)None back to entry ${PageFormat.count(found.next())}. Older ones were not searched yet.@else Look at a longer time, or take a filter away.@endif</p></div>
+    <div class="empty">@template.kit.i("search")<h2>${asked.isPlain() ? "No entries yet" : "No entry matches"}</h2>
+      <p>@if(asked.isPlain())Every change, restore and log-in will appear here.@elseif(found.next() != null)None back to entry ${PageFormat.count(found.next())}. Older ones were not searched yet.@else Choose a longer period, or remove a filter.@endif</p></div>
   @else
     <table>
       <thead><tr><th class="p3">No.</th><th>Who</th><th>What</th><th class="p2">From</th><th>Result</th></tr></thead>
@@ -39,7 +39,7 @@
         <tr><td class="p3 soft">${entry.number() == 0 ? "–" : Long.toString(entry.number())}</td>
           <td><a href="${PageLinks.to("/audit", "who", entry.who())}">${entry.who().isEmpty() ? "(nobody)" : entry.who()}</a><small class="nowrap">@template.kit.time(visit, entry.time())</small></td>
           <td class="anywhere">${entry.action()} <b>${entry.subject()}</b><small>${entry.remarks()}</small></td>
-          <td class="p2">${entry.where()}<small class="nowrap">${entry.node().isEmpty() ? "the record" : "at node " + entry.node()}</small></td>
+          <td class="p2">${entry.where()}<small class="nowrap">${entry.node().isEmpty() ? "the cluster" : "at node " + entry.node()}</small></td>
           <td>@if(entry.result().equals("done"))<span class="state soft">@template.kit.i("check")done</span>@else@template.kit.badge(AuditLogPage.tone(entry), entry.result())@endif</td></tr>
       @endfor
       </tbody>

@@ -12,13 +12,13 @@
 !{var revocations = ListSlice.of(model.revocations(), visit.field("revocations"));}
 @template.kit.page(visit = visit, title = "Keys", content = @`
 <div class="head">
-  <div id="head" data-live><h1>${model.title()}</h1><p>Those of agents are renewed by themselves. All others need the passphrase, and warn a month before.</p></div>
+  <div id="head" data-live><h1>${model.title()}</h1><p>Agent certificates renew automatically. All others need the passphrase; you are warned a month ahead.</p></div>
   <div class="row">@template.kit.cli("holdfast certificates")
     @if(admin)<a class="btn" href="${PageLinks.to("/do/certificates/renew", "back", "/keys")}">Renew certificates…</a>@endif</div>
 </div>
 <div class="cols">
   <section class="block" id="keys" data-live><header><h2>Keys</h2>@template.kit.cli("holdfast key list")</header>
-    <p class="soft gap">What the clients of one key share is stored once. The passphrase opens a key; try it before the day it is needed.</p>
+    <p class="soft gap">Clients with the same key share deduplicated data. The passphrase opens the keys; check it before you need it.</p>
     @if(keys.total() > 0)
       <table>
         <thead><tr><th>Key</th><th class="num">Clients</th></tr></thead>
@@ -30,10 +30,10 @@
       </table>
       @template.admin.more(visit, keys, "keys")
     @endif
-    @if(admin)<div class="row space"><a class="btn" href="${PageLinks.to("/do/key/check", "back", "/keys")}">Try the passphrase…</a><a class="btn quiet" href="${PageLinks.to("/do/key/add", "back", "/keys")}">Add a key…</a></div>@endif
+    @if(admin)<div class="row space"><a class="btn" href="${PageLinks.to("/do/key/check", "back", "/keys")}">Check the passphrase…</a><a class="btn quiet" href="${PageLinks.to("/do/key/add", "back", "/keys")}">Add a key…</a></div>@endif
   </section>
   <section class="block" id="invitations" data-live><header><h2>Invitations</h2>@template.kit.cli("holdfast invitation list")</header>
-    @if(invitations.total() == 0)<p class="soft">${admin ? "Nobody is waited for." : "None that you may see."} Who was given a line to paste stands here until they have joined.</p>@else
+    @if(invitations.total() == 0)<p class="soft">${admin ? "No open invitations." : "None that you may see."} Join commands are listed here until they are used.</p>@else
       <table>
         <thead><tr><th>For</th><th>Until</th><th><span class="sr">Actions</span></th></tr></thead>
         <tbody>
@@ -47,7 +47,7 @@
     @endif
   </section>
 </div>
-<section class="block" id="certificates" data-live><header><h2>Certificates</h2><span class="soft">those of users and tokens stand under Access</span></header>
+<section class="block" id="certificates" data-live><header><h2>Certificates</h2><span class="soft">those of users and tokens are listed under Access</span></header>
   <table>
     <thead><tr><th>Of</th><th class="p3">Identity</th><th class="p2">Seen by</th><th>Until</th></tr></thead>
     <tbody>

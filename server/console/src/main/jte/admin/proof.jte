@@ -13,7 +13,7 @@
   <ul class="steps">
     @for(var proof : model)
       !{var tone = !proof.answered() ? "warn" : proof.problems().isEmpty() ? "good" : "bad";}
-      <li><span class="${tone}">@template.kit.tone(tone)</span><span>Node <b>${proof.node()}</b>: ${!proof.answered() ? "unknown" : proof.problems().isEmpty() ? "whole" : "not whole"}</span>
+      <li><span class="${tone}">@template.kit.tone(tone)</span><span>Node <b>${proof.node()}</b>: ${!proof.answered() ? "unknown" : proof.problems().isEmpty() ? "whole" : "damaged"}</span>
         <span class="num">${proof.answered() ? "up to entry " + PageFormat.count(proof.size()) : ""}</span>
         @for(var problem : proof.problems())<small>${problem}.</small>@endfor</li>
     @endfor

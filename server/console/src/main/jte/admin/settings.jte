@@ -7,18 +7,18 @@
 !{var status = visit.status(); var takeover = SettingsPage.takeover(status);}
 !{var admin = visit.rights().may(Permission.ADMINISTER); var moves = visit.rights().may(Permission.MOVE);}
 @template.kit.page(visit = visit, title = "Settings", content = @`
-<div class="head"><div id="head" data-live><h1>${SettingsPage.title(status)}</h1><p>These settings hold for the whole cluster.</p></div></div>
+<div class="head"><div id="head" data-live><h1>${SettingsPage.title(status)}</h1><p>These settings apply to the whole cluster.</p></div></div>
 @template.kit.error(model.error())
 <div class="cols">
   <section class="block"><header><h2>Ack policy</h2>@template.kit.cli(PageLinks.command("ack-policy", status.ackPolicy()))</header>
-    @if(!status.ackPolicyBinds())<div class="notice warn">@template.kit.i("warn")<div>The other site is lost, so nothing is refused until both are level again.</div></div>@endif
+    @if(!status.ackPolicyBinds())<div class="notice warn">@template.kit.i("warn")<div>The other site is lost, so nothing is refused until both are in sync again.</div></div>@endif
     <form class="stack" method="post" action="/settings">@template.kit.csrf(visit)
       <fieldset class="stack tight" disabled="${!admin}"><legend>When the other site does not answer</legend>
-        @template.admin.choice("policy", "availability", status.ackPolicy(), "Go on", "Availability: changes and backups are made, and say that they are at one site only.")
+        @template.admin.choice("policy", "availability", status.ackPolicy(), "Continue", "Availability: changes and backups are made, and marked as at one site only.")
         @template.admin.choice("policy", "protection", status.ackPolicy(), "Refuse", "Protection: no change is made, and no backup whose policy needs the other site. A takeover is never refused.")
       </fieldset>
       @if(admin)
-        <div class="field"><label for="ack-reason">Why, for the audit log</label><input id="ack-reason" name="reason" maxlength="300" value="${visit.field("reason")}"></div>
+        <div class="field"><label for="ack-reason">Reason, for the audit log</label><input id="ack-reason" name="reason" maxlength="300" value="${visit.field("reason")}"></div>
         <div><button class="btn">Save the ack policy</button></div>
       @endif
     </form>
@@ -26,7 +26,7 @@
   <section class="block"><header><h2>Automatic failover</h2>
     @if(status.autoFailover() != null)@template.kit.cli(takeover.equals("off") ? "holdfast auto-failover off" : PageLinks.command("auto-failover", "on", "--requires", takeover))@endif</header>
     @if(status.autoFailover() == null)
-      <p><b>Off: there is no witness.</b> Two sites alone cannot tell a lost site from a cut line, so a person decides. With a small node at a third place, DR can take over by itself.</p>
+      <p><b>Off: there is no witness.</b> Two sites alone cannot tell a lost site from a broken WAN link, so a person decides. With a small node at a third place, DR can take over automatically.</p>
       @if(admin)!{var lacks = status.replication().equals("NONE") ? "dr" : "witness";}
         <div class="row space"><a class="btn" href="${PageLinks.to("/do/site/add", "0", lacks, "back", "/settings")}">${lacks.equals("dr") ? "Add a DR site first…" : "Add a witness…"}</a></div>@endif
     @else
@@ -37,18 +37,18 @@
           @template.admin.choice("when", "off", takeover, "Wait for a person", "For maintenance and upgrades, too.")
         </fieldset>
         @if(moves)
-          <div class="field"><label for="auto-reason">Why, for the audit log</label><input id="auto-reason" name="reason" maxlength="300" value="${visit.field("reason")}"></div>
+          <div class="field"><label for="auto-reason">Reason, for the audit log</label><input id="auto-reason" name="reason" maxlength="300" value="${visit.field("reason")}"></div>
           <div><button class="btn">Save automatic failover</button></div>
         @endif
       </form>
     @endif
   </section>
-  <section class="block" id="eyes" data-live><header><h2>Four eyes</h2><a href="/approvals">Approvals</a></header>
-    <p>@if(model.fourEyes())<b>On.</b> What destroys data or protection waits for a second person.@else<b>Off.</b> One person alone can end backups or weaken their protection.@endif</p>
-    @if(admin)<div class="row space"><a class="btn" href="${PageLinks.to(model.fourEyes() ? "/do/approval/off" : "/do/approval/on", "back", "/settings")}">${model.fourEyes() ? "Switch four eyes off…" : "Switch four eyes on…"}</a></div>@endif
+  <section class="block" id="eyes" data-live><header><h2>Two-person approval</h2><a href="/approvals">Approvals</a></header>
+    <p>@if(model.fourEyes())<b>On.</b> Changes that destroy data or protection wait for a second person.@else<b>Off.</b> One person alone can delete backups or weaken their protection.@endif</p>
+    @if(admin)<div class="row space"><a class="btn" href="${PageLinks.to(model.fourEyes() ? "/do/approval/off" : "/do/approval/on", "back", "/settings")}">${model.fourEyes() ? "Turn off approval…" : "Turn on approval…"}</a></div>@endif
   </section>
   <section class="block" id="contacts" data-live><header><h2>Whom to call</h2>@template.kit.cli("holdfast contact list")</header>
-    @if(model.contacts().isEmpty())<p><b>Nobody is named.</b> Before a takeover, the page says whom to ask whether the site is really lost.</p>@else
+    @if(model.contacts().isEmpty())<p><b>No contacts yet.</b> Before a takeover, the page says whom to ask whether the site is really lost.</p>@else
       <ul class="steps">
         @for(var one : model.contacts())
           <li>@template.kit.i("user")<div><b>${one.name()}</b><p class="soft">${one.info().get("phone")}${one.info().containsKey("site") ? ", at " + one.info().get("site") : ""}</p></div>

@@ -10,15 +10,15 @@
   <div>
     <p class="crumb"><a href="/approvals">Approvals</a></p>
     <h1>${request.by()} ${model.waits() ? "asks" : "asked"} to ${request.what()}</h1>
-    <p>@template.kit.badge(ApprovalRequestPage.tone(request), ApprovalRequestPage.state(request)) Asked @template.kit.time(visit, request.asked())@if(!request.reason().isEmpty()): “${request.reason()}”@endif.
-      @if(model.waits())It lapses @template.kit.time(visit, request.until()).@else ${request.outcome()}.@endif</p>
+    <p>@template.kit.badge(ApprovalRequestPage.tone(request), ApprovalRequestPage.state(request)) Requested @template.kit.time(visit, request.asked())@if(!request.reason().isEmpty()): “${request.reason()}”@endif.
+      @if(model.waits())It expires @template.kit.time(visit, request.until()).@else ${request.outcome()}.@endif</p>
   </div>
 </div>
 @template.kit.error(model.error())
 <section class="block" aria-labelledby="harm">
-  <header><h2 id="harm">What it means</h2><span class="soft">${request.signed().isEmpty() ? "nobody who counts has signed" : "signed by " + String.join(", ", request.signed())}</span></header>
+  <header><h2 id="harm">What it means</h2><span class="soft">${request.signed().isEmpty() ? "no approver has signed" : "signed by " + String.join(", ", request.signed())}</span></header>
   <ul class="steps">@for(var line : request.harm())<li>@template.kit.i("warn")<span>${line}</span></li>@endfor</ul>
-  @if(!request.details().isEmpty())<pre class="log space" tabindex="0" role="group" aria-label="All that it changes">${String.join("\n", request.details())}</pre>@endif
+  @if(!request.details().isEmpty())<pre class="log space" tabindex="0" role="group" aria-label="All changes">${String.join("\n", request.details())}</pre>@endif
 </section>
 @if(model.waits())
   <div class="cols" id="verdict" data-live="${model.error() == null}">
@@ -40,9 +40,9 @@
       <header><h2 id="no">Reject</h2></header>
       <form class="confirm" method="post" action="/approvals/${id}/reject">
         @template.kit.csrf(visit)
-        <label for="reason">Why, for the others and the audit</label>
+        <label for="reason">Reason, shown to approvers and in the audit log</label>
         <div class="row"><input id="reason" name="reason" maxlength="300" autocomplete="off">
-          <button class="btn">${request.by().equals(visit.name()) ? "Take it back" : "Reject"}</button></div>
+          <button class="btn">${request.by().equals(visit.name()) ? "Withdraw" : "Reject"}</button></div>
       </form>
       <div class="space">@template.kit.cli(PageLinks.command("approval", "reject", id))</div>
     </section>

@@ -3,7 +3,7 @@
 @param ConsoleRequest visit
 @param java.util.List<io.holdfast.node.api.ApprovalApi.Request> requests
 <table>
-  <thead><tr><th>Request</th><th class="p2">Asked</th><th>State</th></tr></thead>
+  <thead><tr><th>Request</th><th class="p2">Requested</th><th>State</th></tr></thead>
   <tbody>
     @for(var request : requests)
       <tr>

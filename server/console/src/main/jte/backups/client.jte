@@ -42,13 +42,13 @@
 </div>
 <div class="cols wide" id="more" data-live>
   <section class="block" aria-labelledby="points">
-    <header><h2 id="points">Points</h2>
-      @if(points != null && points.size() > model.shown())<a href="${model.query().with("until", points.getLast().backupTime().micros())}">Older points</a>@endif</header>
+    <header><h2 id="points">Backups</h2>
+      @if(points != null && points.size() > model.shown())<a href="${model.query().with("until", points.getLast().backupTime().micros())}">Older backups</a>@endif</header>
     @if(list != null)@template.kit.silent(list.silent())@endif
     @if(points == null)
       @template.kit.error(model.points().error())
     @elseif(points.isEmpty())
-      <p class="soft">@if(list.silent().isEmpty())None. Each backup makes one, once the agent answers.@else None is known while that lasts.@endif</p>
+      <p class="soft">@if(list.silent().isEmpty())None yet. Backups start once the agent answers.@else No backups can be listed until then.@endif</p>
     @else
       <table>
         <thead><tr><th>Backed up</th><th class="p3">Kind</th><th class="num p2">Size</th><th>Where</th><th class="p2">Kept until</th><th><span class="sr">Actions</span></th></tr></thead>
@@ -73,7 +73,7 @@
       <dt>At DR</dt><dd>${setUp.drAddress().map(Object::toString).orElse("no address: its data can be restored onto others")}</dd>
       <dt>Policy</dt><dd><a href="/policies">${client.policy()}</a>, of group ${client.group()}</dd>
       <dt>Next</dt><dd>@if(plan.nextBackup() == null)none: ${plan.idle()}@else @template.kit.time(visit, plan.nextBackup())@endif</dd>
-      @if(plan.rpo() != null)<dt>May lose</dt><dd>${plan.rpo().target()}; would lose ${PageFormat.span(plan.rpo().seconds())} now</dd>@endif
+      @if(plan.rpo() != null)<dt>RPO</dt><dd>${plan.rpo().target()}; would lose ${PageFormat.span(plan.rpo().seconds())} now</dd>@endif
       @if(plan.rto() != null)<dt>Restore within</dt><dd>${plan.rto().target()}</dd>@endif
       @if(plan.quota() != null)<dt>Quota</dt><dd>${plan.quota().words()} used, since @template.kit.time(visit, plan.quota().since())</dd>@endif
       <dt>Catalog</dt><dd>${setUp.catalog().orElse("the default one")}</dd>
@@ -81,7 +81,7 @@
     </dl>
     <div class="row space">
       @if(visit.rights().may(Permission.HOLD, model.resource()))<a class="btn" href="${PageLinks.to("/do/hold/add", "client", name, "back", here)}">Put on hold …</a>@endif
-      @if(visit.rights().may(Permission.CLIENTS, model.resource()))<a class="btn" href="${PageLinks.to("/do/client/retire", "0", name, "undo", client.retired() ? "true" : "", "back", here)}">${client.retired() ? "Take back into use" : "Retire"} …</a>@endif
+      @if(visit.rights().may(Permission.CLIENTS, model.resource()))<a class="btn" href="${PageLinks.to("/do/client/retire", "0", name, "undo", client.retired() ? "true" : "", "back", here)}">${client.retired() ? "Reactivate" : "Retire"} …</a>@endif
     </div>
   </section>
   @if(client.total().storedBytes() > 0)

@@ -38,7 +38,7 @@
     <div class="empty">@template.kit.i("search")<h2>No client matches</h2><a class="btn" href="/clients">All clients</a></div>
   @else
     <table>
-      <thead><tr><th>Client</th><th>Last 28 days</th><th>Newest point</th><th class="num p3">Good in 30 days</th><th class="num p2">Size</th><th class="p2">After a loss of local</th><th class="p3">Policy</th></tr></thead>
+      <thead><tr><th>Client</th><th>Last 28 days</th><th>Newest backup</th><th class="num p3">Good in 30 days</th><th class="num p2">Size</th><th class="p2">After a loss of local</th><th class="p3">Policy</th></tr></thead>
       <tbody>
       @for(var client : rows)
         !{var loss = model.afterLoss(client);}

@@ -21,7 +21,7 @@
       <a class="btn" href="${PageLinks.to("/restore", "client", job.clientName(), "piece", detail.piece())}">@template.kit.i("restore")Restore from it</a>
     @endif
     @if(detail != null && detail.continuedBy() != null)
-      <a class="btn primary" href="/jobs/${detail.continuedBy().toString()}">See how it goes on</a>
+      <a class="btn primary" href="/jobs/${detail.continuedBy().toString()}">See the job that resumes it</a>
     @elseif(!runs && model.isBackup() && model.may().test(Permission.BACK_UP))
       <form method="post" action="${PageLinks.client(job.clientName())}/backup">@template.kit.csrf(visit)<button class="btn primary" name="level" value="${job.level()}">@template.kit.i("play")Back up again</button></form>
     @endif

@@ -11,7 +11,7 @@
 <div class="head" id="head" data-live>
   <div><h1>${model.title()}</h1>
     <p>${PageFormat.count(model.all(), "job")}, ${PageFormat.count(found.count("running"))} running.
-      @if(found.keptSince() != null)Jobs from before ${PageFormat.date(found.keptSince())} are kept as sums alone: see <a href="/clients">Clients</a>.@endif</p></div>
+      @if(found.keptSince() != null)Jobs from before ${PageFormat.date(found.keptSince())} are kept only as totals: see <a href="/clients">Clients</a>.@endif</p></div>
   <div class="row">@template.kit.cli(client.isEmpty() ? PageLinks.command("jobs") : PageLinks.command("jobs", "--client", client))</div>
 </div>
 <form class="filters" role="search" action="/jobs">
@@ -45,7 +45,7 @@
     <figcaption class="row apart note"><span>${PageFormat.date(found.hours().getFirst().from())}</span><span>jobs by hour; select an hour to see it</span><span>now</span></figcaption>
   </figure>
   @if(found.rows().isEmpty())
-    <div class="empty">@template.kit.i("search")<h2>No job matches</h2><p>There is none like that ${model.period()}. Look at all of 30 days, or start a backup on a client's page.</p>
+    <div class="empty">@template.kit.i("search")<h2>No job matches</h2><p>No matching job ${model.period()}. Show all 30 days, or start a backup on a client's page.</p>
       <div class="row"><a class="btn" href="/jobs?days=30">All jobs of 30 days</a><a class="btn quiet" href="/clients">Clients</a></div></div>
   @else
     <table>

@@ -24,7 +24,7 @@
 </section>
 <section class="block" aria-labelledby="lost">
   <header><h2 id="lost">If a catalog is lost</h2></header>
-  <p class="gap">No backup is lost with it. An empty catalog is filled from the other site's by itself. Where there is none, it is made anew from the store, on its node while that is stopped:</p>
+  <p class="gap">No backup is lost with it. An empty catalog is filled from the other site's automatically. Where there is none, it is rebuilt from the store, on its node while that is stopped:</p>
   @template.kit.cli("holdfast catalog rebuild --help")
 </section>
 `)

@@ -14,7 +14,7 @@
 <section class="block" id="nodes" data-live aria-labelledby="nodes-title">
   <header><h2 id="nodes-title">Nodes</h2><span class="soft">as ${status.node()} sees them</span>@if(visit.rights().may(Permission.VIEW))<a href="/do/upgrade?back=/cluster">Plan an upgrade …</a>@endif</header>
   <table>
-    <thead><tr><th>Node</th><th>Site</th><th>State</th><th class="p2">Last heard</th><th class="p3">Epoch</th><th class="num p3">Entry of the record</th><th class="p2">Version</th>@if(admin)<th class="num"><span class="sr">Action</span></th>@endif</tr></thead>
+    <thead><tr><th>Node</th><th>Site</th><th>State</th><th class="p2">Last heard</th><th class="p3">Epoch</th><th class="num p3">Log entry</th><th class="p2">Version</th>@if(admin)<th class="num"><span class="sr">Action</span></th>@endif</tr></thead>
     <tbody>@for(var member : model.members())
       <tr><td><b>${member.node()}</b><small class="p2">${member.address()}</small></td><td>${member.site()}</td>
         <td>@template.kit.badge(model.tone(member), model.does(member))</td>
@@ -25,17 +25,17 @@
   </table>
 </section>
 <section class="block" id="rules" data-live aria-labelledby="rules-title">
-  <header><h2 id="rules-title">When a site is away</h2></header>
+  <header><h2 id="rules-title">When a site is unreachable</h2></header>
   <dl class="kv">
     @if(!sites.hasOneSite())
       <dt>Taking over</dt>
-      <dd>@if(status.autoFailover() == null)A person decides: two sites cannot tell a dead one from a cut line. @if(admin)<a href="/do/site/add?0=witness&amp;back=/cluster">Add a witness …</a>@endif
+      <dd>@if(status.autoFailover() == null)A person decides: two sites cannot tell a dead one from a broken WAN link. @if(admin)<a href="/do/site/add?0=witness&amp;back=/cluster">Add a witness …</a>@endif
         @else
-          @if(sites.view().automatic())By itself, when the witness has lost the active site, too${"protected-backups".equals(status.autoFailoverRequires()) ? ", and no backup would be lost" : ""}.@else A person decides, although there is a witness.@endif
+          @if(sites.view().automatic())Automatically, when the witness has lost the active site, too${"protected-backups".equals(status.autoFailoverRequires()) ? ", and no backup would be lost" : ""}.@else A person decides, although there is a witness.@endif
           @if(moves)<a href="${PageLinks.to("/do/auto-failover", "0", sites.view().automatic() ? "off" : "on", "back", "/cluster")}">Switch automatic takeover ${sites.view().automatic() ? "off" : "on"} …</a>@endif
         @endif</dd>
       <dt>Changes</dt>
-      <dd>${status.ackPolicy().equals("availability") ? "Go on, at one site only." : status.ackPolicyBinds() ? "Are refused unless both sites have them." : "Go on at one site for now. Once both are level, they need both again."}
+      <dd>${status.ackPolicy().equals("availability") ? "Continue, at one site only." : status.ackPolicyBinds() ? "Are refused unless both sites have them." : "Continue at one site for now. Once both are in sync, they need both again."}
         @if(admin)<a href="/do/ack-policy?back=/cluster">Choose …</a>@endif</dd>
     @endif
     <dt>Whom to call</dt>

@@ -20,7 +20,7 @@
   @if(model.moved().isPresent())
     <div class="notice warn">@template.kit.i("warn")<div><b>The backups have moved, the files of your clients have not.</b>
       The name of a client now means its machine at ${SiteStatusSummary.name(sites.active())}. If people have worked on the other one, <a href="/restore">restore</a> its last backup onto this one before the next backup.
-      @if(!sites.here().equals(sites.active()))<p class="space">This console goes on working. That of the active site is at:</p>@template.dr.consoles(sites.active(), "/")@endif</div></div>
+      @if(!sites.here().equals(sites.active()))<p class="space">This console keeps working. The active site's console is at:</p>@template.dr.consoles(sites.active(), "/")@endif</div></div>
   @endif
   @if(model.isMoving() && !model.steps().isEmpty() || model.moved().isPresent())
     <section class="block" aria-labelledby="steps"><header><h2 id="steps">The move, step by step</h2></header>@template.dr.checks(model.steps())</section>

@@ -9,11 +9,11 @@
 @param DrPage model
 !{var sites = model.sites(); var outlook = model.outlook().value(); var run = model.rehearsal().orElse(null); boolean runs = run != null && run.running();}
 <section class="block" aria-labelledby="reh">
-  <header><h2 id="reh">Rehearsals</h2><span class="soft">a takeover in a sandbox at ${SiteStatusSummary.name(sites.passive())}, while backups go on</span>
+  <header><h2 id="reh">Rehearsals</h2><span class="soft">a takeover in a sandbox at ${SiteStatusSummary.name(sites.passive())}, while backups continue</span>
     @if(visit.rights().may(Permission.MOVE) && sites.phase() == SiteStatusSummary.Phase.LEVEL && !model.isBusy())
       <form class="row" method="post" action="/dr/rehearse">@template.kit.csrf(visit)@template.kit.cli("holdfast rehearse")<button class="btn">@template.kit.i("play")Rehearse now</button></form>
     @endif</header>
-  @if(runs)<div class="notice" role="status">@template.kit.i("clock")<div>A rehearsal runs since ${PageFormat.clock(PageFormat.instant(run.began()))}. It may take minutes, and goes on if you leave.</div></div>
+  @if(runs)<div class="notice" role="status">@template.kit.i("clock")<div>A rehearsal has been running since ${PageFormat.clock(PageFormat.instant(run.began()))}. It may take minutes, and continues if you leave.</div></div>
   @elseif(run != null)
     @template.kit.error(run.error())
     @if(run.result() != null && run.result().notStored() != null)<pre class="log gap" tabindex="0">${RehearsalText.of(run.result())}</pre>@endif

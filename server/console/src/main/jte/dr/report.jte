@@ -39,7 +39,7 @@
     @endif
     @if(sites.phase() == SiteStatusSummary.Phase.UNSIGNED && visit.rights().may(Permission.MOVE))
       <form class="confirm space" method="post" action="/dr/sign">
-        <p>Signing says that you have looked. What is not applied stays as it is here; the report stays, too.</p>
+        <p>Signing confirms your review. Changes not applied do not take effect here; the report is kept.</p>
         @template.dr.confirm(visit, sites.view().name(), "Sign the report", "holdfast reconcile sign")
       </form>
     @endif

@@ -23,7 +23,7 @@
         @if(catalog.site().equals(side.site()))<dt>Catalog</dt><dd>${catalog.name()}, @if(catalog.reachable())${PageFormat.count(catalog.pieces(), "backup")}@else<span class="bad">no answer</span>@endif</dd>@endif
       @endfor
     @elseif(side.equals(sites.passive()))
-      <dt>If it returns</dt><dd>it catches up, and gives no orders</dd>
+      <dt>If it returns</dt><dd>it catches up as the standby</dd>
     @endif
     @for(var contact : side.contacts())<dt>Call</dt><dd>${contact.name()}, <a href="${TakeoverPage.dial(contact)}">${contact.phone()}</a></dd>@endfor
   </dl>

@@ -9,7 +9,7 @@
     @if(sites.linked() && sites.hasLeader())
       !{gg.jte.Content arrow = @`<svg viewBox="0 0 160 12" aria-hidden="true"><line x1="0" y1="6" x2="158" y2="6"/><polyline points="153,1.5 158.5,6 153,10.5"/></svg>`;}
       <div class="lane ${sites.atDr() ? "back" : ""}">record${arrow}${sites.inSync() ? "in sync" : "catching up"}</div>
-      <div class="lane ${sites.atDr() ? "back" : ""}">backups${arrow}${behind > 0 ? PageFormat.count(behind) + " not at both sites" : sites.inSync() ? "none on the way" : "catching up"}</div>
+      <div class="lane ${sites.atDr() ? "back" : ""}">backups${arrow}${behind > 0 ? PageFormat.count(behind) + " not at both sites" : sites.inSync() ? "none pending" : "catching up"}</div>
     @else
       <div class="lane cut"><svg viewBox="0 0 160 12" aria-hidden="true"><line x1="0" y1="6" x2="160" y2="6"/></svg>
         @if(sites.hasOneSite())no copy@elseif(sites.linked())no leader@else no contact<br>for ${sites.silence(sites.there())}@endif</div>

@@ -12,9 +12,9 @@
 @template.dr.top(visit, model.head(), "holdfast storage list", model.needs())
 <section class="block" id="stores" data-live aria-labelledby="stores-title">
   <header><h2 id="stores-title">Stores</h2>
-    @if(maintains)<div class="row" id="verify">@template.kit.cli("holdfast verify --heal")<a class="btn ${model.has("damage") ? "primary" : ""}" href="/do/verify?heal=true&amp;back=/storage">@template.kit.i("check")Verify and mend …</a></div>@endif</header>
+    @if(maintains)<div class="row" id="verify">@template.kit.cli("holdfast verify --heal")<a class="btn ${model.has("damage") ? "primary" : ""}" href="/do/verify?heal=true&amp;back=/storage">@template.kit.i("check")Verify and repair …</a></div>@endif</header>
   <table>
-    <thead><tr><th>Store</th><th class="num">On disk</th><th class="num">Free</th><th class="p2 barcell">Filled</th><th>Outlook</th></tr></thead>
+    <thead><tr><th>Store</th><th class="num">On disk</th><th class="num">Free</th><th class="p2 barcell">Filled</th><th>Forecast</th></tr></thead>
     <tbody>@for(var store : model.stores())
       <tr><td><b>${store.site()}</b><small class="nowrap">${store.endpoint()}</small></td>
         @if(store.reachable())
@@ -30,7 +30,7 @@
     @endfor</tbody>
   </table>
   <p class="space">${model.savings(visit.sites().here().site())}</p>
-  @if(moves && model.has("storage-lost"))<p class="space"><a class="btn" href="/do/storage/failback?back=/storage">Bring the storage home …</a></p>@endif
+  @if(moves && model.has("storage-lost"))<p class="space"><a class="btn" href="/do/storage/failback?back=/storage">Fail back the storage …</a></p>@endif
   @template.dr.unknown(model.devices())
   @if(model.devices().value() != null)
     <p class="note space">Devices:
@@ -42,7 +42,7 @@
 </section>
 <div class="cols">
   <section class="block" id="biggest" data-live aria-labelledby="biggest-title">
-    <header><h2 id="biggest-title">Who fills it</h2><a href="/clients">All clients</a></header>
+    <header><h2 id="biggest-title">Usage by client</h2><a href="/clients">All clients</a></header>
     @template.dr.unknown(model.history())
     @if(model.history().value() != null)
       !{var history = model.history().value(); var biggest = StoragePage.biggest(history); long all = StoragePage.backupBytes(history).orElse(-1L);}
@@ -60,27 +60,27 @@
     @endif
   </section>
   <section class="block" id="collection" data-live aria-labelledby="gc-title">
-    <header><h2 id="gc-title">Collection</h2><span class="soft">deletes what no backup needs</span>@template.kit.cli("holdfast gc status")</header>
+    <header><h2 id="gc-title">Garbage collection</h2><span class="soft">deletes what no backup needs</span>@template.kit.cli("holdfast gc status")</header>
     @template.dr.unknown(model.gc())
     @if(model.gc().value() != null)
       !{var gc = model.gc().value();}
       @template.dr.checks(StoragePage.collection(gc))
-      <p class="note space">Expired, and not yet gone everywhere: ${PageFormat.count(gc.expired(), "backup")}.
+      <p class="note space">Expired, and not yet deleted everywhere: ${PageFormat.count(gc.expired(), "backup")}.
         @if(gc.keptAtOneSite() > 0)Kept by one site alone: ${PageFormat.count(gc.keptAtOneSite())}.@endif
         @if(!gc.runs().isEmpty())<a href="/do/gc/status?back=/storage">Last run</a>: @template.kit.time(visit, gc.runs().getLast().began()).@endif</p>
-      <div class="row space"><a class="btn" href="/storage/why">Why each byte stays</a>@if(maintains)<a class="btn" href="/do/gc?back=/storage">Collect now …</a>@endif</div>
+      <div class="row space"><a class="btn" href="/storage/why">What uses the space</a>@if(maintains)<a class="btn" href="/do/gc?back=/storage">Collect now …</a>@endif</div>
     @endif
   </section>
 </div>
 <section class="block" id="endings" data-live aria-labelledby="endings-title">
-  <header><h2 id="endings-title">About to end</h2><span class="soft">ended by a person or by retention, and not too late to take back</span>@template.kit.cli("holdfast undelete")</header>
+  <header><h2 id="endings-title">Pending deletion</h2><span class="soft">expired manually or by retention; can still be undeleted</span>@template.kit.cli("holdfast undelete")</header>
   @template.dr.unknown(model.endings())
   @if(model.endings().value() != null)
     !{var rows = PagedRows.of(visit, "endings", model.endings().value());}
-    @if(rows.all() == 0)<p>Nothing. What ends by age, the <a href="/policies">policies</a> say.</p>
+    @if(rows.all() == 0)<p>Nothing. What expires by age, the <a href="/policies">policies</a> say.</p>
     @else
       <table>
-        <thead><tr><th>What</th><th>Ends</th><th class="p2">Ended by</th>@if(keeps)<th><span class="sr">Action</span></th>@endif</tr></thead>
+        <thead><tr><th>What</th><th>Expires</th><th class="p2">Expired by</th>@if(keeps)<th><span class="sr">Action</span></th>@endif</tr></thead>
         <tbody>@for(var ending : rows.shown())
           <tr><td>${ending.what()}</td><td>@template.kit.time(visit, ending.due())</td><td class="p2">${ending.who()}<small>${ending.reason()}</small></td>
             @if(keeps)<td class="num"><a class="btn" href="${PageLinks.to("/do/undelete", "0", ending.id(), "back", "/storage")}">Keep it …</a></td>@endif</tr>
@@ -92,18 +92,18 @@
   @endif
 </section>
 <section class="block" id="holds" data-live aria-labelledby="holds-title">
-  <header><h2 id="holds-title">Legal holds</h2><span class="soft">kept, whatever the policy says</span>@if(keeps)<a href="/do/hold/add?back=/storage">Put a hold …</a>@endif</header>
+  <header><h2 id="holds-title">Legal holds</h2><span class="soft">kept, whatever the policy says</span>@if(keeps)<a href="/do/hold/add?back=/storage">Add a hold …</a>@endif</header>
   @template.dr.unknown(model.holds())
   @if(model.holds().value() != null)
     !{var rows = PagedRows.of(visit, "holds", model.holds().value());}
     @if(rows.all() == 0)<p>None.</p>
     @else
       <table>
-        <thead><tr><th>What</th><th class="p2">Since</th><th>Put by</th><th><span class="sr">End</span></th></tr></thead>
+        <thead><tr><th>What</th><th class="p2">Since</th><th>Added by</th><th><span class="sr">End</span></th></tr></thead>
         <tbody>@for(var hold : rows.shown())
           <tr><td>@if(hold.piece() != null)One backup<small>${hold.piece().toString()}</small>
               @elseif(hold.clientName() != null)<a href="${PageLinks.client(hold.clientName())}">${hold.clientName()}</a><small>all its backups</small>
-              @else A client that is gone<small>${String.valueOf(hold.client())}</small>@endif</td>
+              @else A removed client<small>${String.valueOf(hold.client())}</small>@endif</td>
             <td class="p2">@template.kit.time(visit, hold.since())</td><td>${hold.who()}<small>${hold.reason()}</small></td>
             <td class="num">@if(hold.until() != null)ends @template.kit.time(visit, hold.until())
               @elseif(keeps)<a class="btn" href="${PageLinks.to("/do/hold/release", "0", hold.id(), "back", "/storage")}">Release …</a>@endif</td></tr>

@@ -23,7 +23,7 @@
       @if(open)
         <div class="sides space2">
           @if(sites.linked())<div><b>${sites.there().site()}</b>${sites.is(sites.there())}</div>
-          @else<div class="lost"><b>${sites.there().site()}</b>silent for <span role="timer">${sites.silence(sites.there())}</span></div>@endif
+          @else<div class="lost"><b>${sites.there().site()}</b>unreachable for <span role="timer">${sites.silence(sites.there())}</span></div>@endif
           <svg class="${sites.linked() ? "whole" : null}" viewBox="0 0 48 20" aria-hidden="true"><path d="${sites.linked() ? "M4 10h40" : "M4 10h10M34 10h10M18 4l12 12M30 4 18 16"}"/></svg>
           <div><b>${sites.here().site()}</b>${sites.is(sites.here())}</div>
         </div>
@@ -35,22 +35,22 @@
   @if(open)
     @template.kit.error(model.error())
     @if(state == State.ANSWERS)
-      <div><p><b>${sites.hasLeader() ? "There is nothing to take over." : "It gives no orders at the moment: give it a minute."}</b> Below is what this page says when ${there} is lost.</p>
+      <div><p><b>${sites.hasLeader() ? "There is nothing to take over." : "It has no leader at the moment: give it a minute."}</b> Below is what this page says when ${there} is lost.</p>
         <p class="space"><a class="btn primary" href="/">To the overview</a></p></div>
     @endif
     <section aria-labelledby="w1">
       @if(state == State.NEEDS_FORCE && sites.linked())
         <h2 id="w1">${SiteStatusSummary.title(sites.there())} is alive</h2>
-        <p>Take over by force only if it must not go on. Its jobs are broken off. <a href="/dr">A planned move</a> loses nothing.</p>
+        <p>Take over by force only if it must not continue. Its jobs are aborted. <a href="/dr">A switchover</a> loses nothing.</p>
       @else
         <h2 id="w1">Ask somebody who can see it</h2>
         <p>Down, or only cut off from here? If it is alive, it may still make backups. <b>While you ask, nothing that was saved gets lost.</b></p>
       @endif
-      @if(sites.view().automatic())<p class="space">This cluster takes over by itself when its witness has lost the active site, too.@if(!sites.linked()) So far that has not happened: the witness may still hear ${there}, or be gone as well.@endif</p>@endif
+      @if(sites.view().automatic())<p class="space">This cluster takes over automatically when its witness has lost the active site, too.@if(!sites.linked()) So far that has not happened: the witness may still hear ${there}, or be gone as well.@endif</p>@endif
       @for(var contact : sites.there().contacts())
         <p class="space"><a class="btn" href="${TakeoverPage.dial(contact)}">Call ${contact.name()}, ${contact.phone()}</a></p>
       @else
-        <p class="space soft">Nobody has written down whom to call.</p>
+        <p class="space soft">No contacts are configured.</p>
       @endfor
     </section>
 
@@ -65,9 +65,9 @@
         @for(var refusal : model.refusals())<div class="notice warn">@template.kit.i("warn")<div>${refusal}.</div></div>@endfor
       @endif
       @if(!visit.rights().may(Permission.MOVE))
-        <p>That takes a DR operator or an administrator. <a href="/account">You are signed in as ${visit.name()}.</a></p>
+        <p>That requires a DR operator or an administrator. <a href="/account">You are signed in as ${visit.name()}.</a></p>
       @elseif(state == State.ANSWERS)
-        <p>Not while ${there} answers. <a href="/takeover?force=1">It answers, but must not go on …</a></p>
+        <p>Not while ${there} answers. <a href="/takeover?force=1">It answers, but must not continue …</a></p>
       @elseif(state == State.REFUSED)
         @if(sites.here().nodes().size() > 1)<p>Another node of this site may be able to:</p>@template.dr.consoles(sites.here(), "/takeover")@endif
       @else
@@ -86,16 +86,16 @@
     </div>
   @else
     @template.dr.checks(model.steps())
-    @if(state == State.RUNNING)<p class="soft">It goes on if you close or reload this page.</p>
+    @if(state == State.RUNNING)<p class="soft">It continues if you close or reload this page.</p>
     @else
       <section aria-labelledby="w4">
         <h2 id="w4">What now</h2>
         <div class="row">
           @if(visit.rights().maySomewhere(Permission.RESTORE))<a class="btn primary" href="/restore">@template.kit.i("restore")Restore something</a>@endif
-          <a class="btn" href="/dr?show=loss">See what may be lost${sites.atDr() ? ", and the way home" : ""}</a></div>
+          <a class="btn" href="/dr?show=loss">See what may be lost${sites.atDr() ? ", and how to fail back" : ""}</a></div>
         @if(sites.view().waiting() > 0)<div class="notice warn space">@template.kit.i("warn")<div>@if(sites.view().backedUp() == 0)<b>No client is backed up now.</b> @endif${PageFormat.count(sites.view().waiting(), "client")} will not be backed up until the local site is back, unless you add a stand-in at DR.</div><a class="btn" href="/clients">See the clients</a></div>@endif
         @if(sites.view().backedUp() > 0)<p class="space">The name of a client now means its machine at DR. Restore onto it first: the next backup is of that machine.</p>@endif
-        <p class="space soft">@if(sites.linked())${SiteStatusSummary.title(sites.there())} answers, and cannot do harm@else If ${there} comes back by itself, it cannot do harm@endif: it is fenced as soon as it hears of this.</p>
+        <p class="space soft">@if(sites.linked())${SiteStatusSummary.title(sites.there())} answers, and cannot do harm@else If ${there} comes back on its own, it cannot do harm@endif: it is fenced as soon as it hears of this.</p>
       </section>
     @endif
   @endif

@@ -7,7 +7,7 @@
 @param OverviewPage model
 @template.kit.page(visit = visit, title = "Overview", content = @`
 <div class="head">
-  <div id="head" data-live><h1>${model.title()}</h1><p>${model.lead()}@if(model.status().mode().equals("DR")) <a href="/dr">See how to go home</a>@endif</p></div>
+  <div id="head" data-live><h1>${model.title()}</h1><p>${model.lead()}@if(model.status().mode().equals("DR")) <a href="/dr">See how to fail back</a>@endif</p></div>
   <div class="row">
     @template.kit.cli("holdfast status")
     @if(visit.rights().maySomewhere(Permission.RESTORE))<a class="btn" href="/restore">@template.kit.i("restore")Restore</a>@endif
@@ -23,8 +23,8 @@
   </div>
 </div>
 <div class="cols wide">
-  <section class="block" id="needs" data-live aria-label="Needs you">
-    <header><h2>Needs you</h2><a href="/alerts">${PageFormat.count(model.status().needs().size())} open</a></header>
+  <section class="block" id="needs" data-live aria-label="Needs attention">
+    <header><h2>Needs attention</h2><a href="/alerts">${PageFormat.count(model.status().needs().size())} open</a></header>
     @if(model.needs().isEmpty())<p class="soft">@template.kit.i("check") Nothing.</p>@endif
     <ul class="steps asks">
       @for(var need : model.needs())
@@ -56,10 +56,10 @@
   <section class="block" id="running" data-live aria-label="Running now">
     <header><h2>Running now</h2><a href="/jobs">All jobs</a></header>
     @if(model.running().isEmpty())
-      <p class="soft">${model.status().openJobs() == 0 ? "No job runs." : PageFormat.count(model.status().openJobs(), "job") + " open."}</p>
+      <p class="soft">${model.status().openJobs() == 0 ? "No jobs are running." : PageFormat.count(model.status().openJobs(), "job") + " open."}</p>
     @else
       <table>
-        <thead class="sr"><tr><th>Job</th><th>Does</th><th>So far</th></tr></thead>
+        <thead class="sr"><tr><th>Job</th><th>Task</th><th>So far</th></tr></thead>
         <tbody>
           @for(var job : model.running())
             <tr data-href="/jobs/${job.id().toString()}">
@@ -80,7 +80,7 @@
         !{long all = store.usedBytes() + store.freeBytes();}
         <div>
           @if(store.usedBytes() < 0 || store.freeBytes() < 0)
-            <div class="row apart"><b>${store.site()}</b><span class="bad">@template.kit.i("cross") out of reach</span></div>
+            <div class="row apart"><b>${store.site()}</b><span class="bad">@template.kit.i("cross") unreachable</span></div>
           @else
             <div class="row apart"><b>${store.site()}</b><span>${Sizes.of(store.usedBytes())} <span class="soft">of ${Sizes.of(all)}</span></span></div>
             <meter min="0" max="${all}" high="${all / 8 * 7}" optimum="0" value="${store.usedBytes()}" aria-label="Storage at ${store.site()}"></meter>

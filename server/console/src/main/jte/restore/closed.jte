@@ -5,7 +5,7 @@
 @param ConsoleRequest visit
 @param BrowseStep model
 <div class="notice bad" role="alert">@template.kit.i("cross")<div><b>No agent has opened this backup.</b> ${model.error().getMessage()}</div></div>
-<p>Servers know no names: only the agent of <a href="${PageLinks.client(model.piece().clientName())}">${model.piece().clientName()}</a> and its stand-in at DR have the key.
+<p>File names are encrypted; the server cannot list them. Only the agent of <a href="${PageLinks.client(model.piece().clientName())}">${model.piece().clientName()}</a> and its stand-in at DR have the key.
   @if(model.clients().canTakeBack(model.piece()))If it is stopped, start it on its machine with <code>systemctl start holdfast-agent@NAME</code>.@endif
   With the passphrase, another client can open the backup and receive its files.</p>
 <form method="post" action="/restore/open" class="stack narrow">@template.kit.csrf(visit)

@@ -13,8 +13,7 @@
       <%-- When this part is gone, the page loads anew. --%>
       <div class="stack" id="running" data-live="1">
         @if(model.expectedBytes() > 0)<progress class="tall" max="${model.expectedBytes()}" value="${done.bytesRead()}" aria-label="Restored"></progress>@else<progress class="tall" aria-label="Restored"></progress>@endif
-        <p class="soft">@if(done.phase().startsWith(JobView.Progress.WAITS))It ${done.phase()}. @endif${PageFormat.count(done.files(), "file")}, ${Sizes.of(done.bytesRead())}@if(model.expectedBytes() > 0) of ${Sizes.of(model.expectedBytes())}@endif in ${PageFormat.span(done.seconds())}.
-          You may close this page; the job goes on. <a href="${visit.address()}">Look again</a></p></div>
+        <p class="soft">@if(done.phase().startsWith(JobView.Progress.WAITS))It ${done.phase()}. @endif${PageFormat.count(done.files(), "file")}, ${Sizes.of(done.bytesRead())}@if(model.expectedBytes() > 0) of ${Sizes.of(model.expectedBytes())}@endif in ${PageFormat.span(done.seconds())}. You may close this page; the job continues. <a href="${visit.address()}">Refresh</a></p></div>
     @elseif(job.state().succeeded())
       <div class="notice good" role="status">@template.kit.i("check")<div>${Sizes.of(done.bytesRead())} written in ${PageFormat.span(done.seconds())}.</div></div>
     @else

@@ -13,16 +13,16 @@
     @if(model.isRunning())
       <%-- When this part is gone, the page loads anew. --%>
       <div class="stack" id="checking" data-live="1"><progress class="tall" aria-label="Checked"></progress>
-        <p class="soft">${job.progress().phase().startsWith(JobView.Progress.WAITS) ? "It " + job.progress().phase() : PageFormat.count(job.progress().files(), "file") + " looked at"}. Nothing is written. <a href="${visit.address()}">Look again</a></p></div>
+        <p class="soft">${job.progress().phase().startsWith(JobView.Progress.WAITS) ? "It " + job.progress().phase() : PageFormat.count(job.progress().files(), "file") + " checked"}. Nothing is written. <a href="${visit.address()}">Refresh</a></p></div>
     @else
       @if(counted != null)
         <ul class="steps">
           <li><span class="good">@template.kit.i("check")</span>Its agent has opened the backup<span class="num">checked @template.kit.time(visit, job.ended())</span></li>
           <li>@template.kit.i("info")${PageFormat.count(counted.files(), "file")} to write<span class="num">${Sizes.of(counted.bytes())}</span></li>
-          @if(counted.free() >= counted.bytes())<li><span class="good">@template.kit.i("check")</span>There is room<span class="num">${Sizes.of(counted.free())} free</span></li>
-          @else<li><span class="warn">@template.kit.i("warn")</span>There may not be enough room<span class="num">${counted.free() < 0 ? "unknown" : Sizes.of(counted.free()) + " free"}</span></li>@endif
+          @if(counted.free() >= counted.bytes())<li><span class="good">@template.kit.i("check")</span>There is enough free space<span class="num">${Sizes.of(counted.free())} free</span></li>
+          @else<li><span class="warn">@template.kit.i("warn")</span>There may not be enough free space<span class="num">${counted.free() < 0 ? "unknown" : Sizes.of(counted.free()) + " free"}</span></li>@endif
           @if(counted.kept() > 0)<li>@template.kit.i("info")${PageFormat.count(counted.kept(), "file")} left untouched</li>@endif
-          @if(model.replaces())<li><span class="warn">@template.kit.i("warn")</span>${PageFormat.count(counted.replaced(), "file")} would be overwritten<span class="num">this cannot be taken back</span></li>
+          @if(model.replaces())<li><span class="warn">@template.kit.i("warn")</span>${PageFormat.count(counted.replaced(), "file")} would be overwritten<span class="num">this cannot be undone</span></li>
           @else<li><span class="good">@template.kit.i("check")</span>Nothing is overwritten</li>@endif
           @if(!counted.caution().isEmpty() && job.state() == JobView.State.COMPLETE)<li><span class="warn">@template.kit.i("warn")</span><span>Its agent says: ${counted.caution()}</span></li>@endif
         </ul>

@@ -15,8 +15,8 @@
     <fieldset class="stack"><legend>Where to</legend>
       @if(model.clients().canTakeBack(piece))
         @template.restore.place(model, "beside", "Beside the original", "Into a folder on " + piece.clientName() + ". Nothing is overwritten.")
-        @template.restore.place(model, "replace", "In its old place", "Replaces what is there. The next page names it first.")
-        @template.restore.place(model, "missing", "Only what is missing", "In its old place; files that are there stay as they are.")
+        @template.restore.place(model, "replace", "Original location", "Overwrites existing files. The next page lists them first.")
+        @template.restore.place(model, "missing", "Only what is missing", "In the original location; existing files are kept.")
       @endif
       @template.restore.place(model, "other", "Another client", "Its agent may then read all of this backup. Owners and groups are matched by name.")
     </fieldset>

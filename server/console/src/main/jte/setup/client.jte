@@ -19,12 +19,12 @@
       @else
         <span class="now">@template.kit.i("right")</span><div><b>Start the agent on ${where}</b>
         @if(agent.line() != null)
-          <small>Paste this there, as root. It is a secret, and works once, until ${PageFormat.exact(agent.line().end())}.@if(agent.line().line().startsWith("echo")) This node has no packed agent to hand out: install the agent there first.@endif</small>
+          <small>Paste this there, as root. It is a secret, and works once, until ${PageFormat.exact(agent.line().end())}.@if(agent.line().line().startsWith("echo")) This node has no agent archive to serve: install the agent there first.@endif</small>
           @template.kit.cli(agent.line().line())
-          <small>This page notices it by itself.<noscript> Without script: load it again.</noscript></small>
+          <small>This page updates automatically.<noscript> Without JavaScript, reload it.</noscript></small>
         @else
-          <small>Paste the line there that was shown when the client was added. It is a secret, and cannot be shown again.</small>
-          @if(CommandRunner.may(visit, "client enrol"))<a class="btn space" href="${PageLinks.to("/do/client/enrol", "0", model.name(), "site", agent.site(), "back", PageLinks.to("/start/client", "client", model.name()))}">Make a new line</a>@endif
+          <small>Paste the join command there that was shown when the client was added. It is a secret, and cannot be shown again.</small>
+          @if(CommandRunner.may(visit, "client enrol"))<a class="btn space" href="${PageLinks.to("/do/client/enrol", "0", model.name(), "site", agent.site(), "back", PageLinks.to("/start/client", "client", model.name()))}">New join command</a>@endif
         @endif</div>
       @endif
     </li>
@@ -36,7 +36,7 @@
     @elseif(!model.ready())
       <span class="soft">@template.kit.i("clock")</span><div><b class="soft">First backup</b><small>Once it has an agent at ${visit.status().activeSite()}, the active site.</small></div>
     @elseif(model.isRunning())
-      <span class="now">@template.kit.i("play")</span><div><b>The backup runs</b><small>@if(!backup.progress().phase().isEmpty())Now: ${backup.progress().phase()}. @endif<a href="/jobs/${backup.id().toString()}">See the job</a></small></div>
+      <span class="now">@template.kit.i("play")</span><div><b>The backup is running</b><small>@if(!backup.progress().phase().isEmpty())Now: ${backup.progress().phase()}. @endif<a href="/jobs/${backup.id().toString()}">See the job</a></small></div>
     @else
       <span class="now">@template.kit.i("right")</span><div><b>First backup</b>
         @if(backup != null)<p class="bad">${backup.message()} <a href="/jobs/${backup.id().toString()}">See the job</a></p>@endif

@@ -15,12 +15,12 @@
   <div class="cols edit">
     <form class="stack" id="draft" method="post" action="${address}#edit">@template.kit.csrf(visit)
       @for(var key : PolicyDraft.KEYS)<input type="hidden" name="was.${key}" value="${draft.was().get(key)}">@endfor
-      <div class="field"><label for="rpo">At most this much may be lost</label><select id="rpo" name="rpo"><option value="">No target: the schedule alone</option>
+      <div class="field"><label for="rpo">Maximum data loss (RPO)</label><select id="rpo" name="rpo"><option value="">No target: the schedule alone</option>
         @for(var rpo : draft.rpos())<option value="${rpo}" selected="${rpo.equals(draft.value("rpo"))}">${PolicySummaries.span(TimeSpan.parse(rpo))}</option>@endfor</select></div>
       <fieldset class="stack tight"><legend>A backup is good when it is</legend>
         @for(var level : GreenAt.values())
           <label class="choice"><input type="radio" name="green-at" value="${level.word()}" checked="${level.word().equals(draft.value("green-at"))}"><span>${PolicySummaries.goodAt(level)}</span>
-            <small>${level == GreenAt.LOCAL ? "fastest; a loss of that site can take it" : level == GreenAt.DR_LOG ? "its data may still be on the way" : "it can be restored at either"}</small></label>
+            <small>${level == GreenAt.LOCAL ? "fastest; lost if that site is lost" : level == GreenAt.DR_LOG ? "its data may still be replicating" : "it can be restored at either"}</small></label>
         @endfor</fieldset>
       <div class="field"><label for="keep">Keep</label><input id="keep" name="retention" class="mono" value="${draft.value("retention")}" required autocomplete="off" spellcheck="false" aria-describedby="keephelp wrong">
         <span class="note" id="keephelp">P30D is 30 days. Also: last, daily, weekly, monthly, yearly and a number; or forever.</span><span class="error" id="wrong">${draft.wrong()}</span></div>
@@ -33,11 +33,11 @@
       @else
         <p class="sentence">${draft.map().sentence()}</p>
         @for(var said : draft.says())<p class="${draft.expiring() > 0 ? "bad" : draft.expiring() < 0 ? "warn" : "soft"}">${said}</p>@endfor
-        <svg class="sim" viewBox="0 0 646 104" role="img" aria-label="Which daily backups of the last year stay">
+        <svg class="sim" viewBox="0 0 646 104" role="img" aria-label="Which daily backups of the last year are kept">
           @for(int i = 0; i < draft.map().days().size(); i++)!{var day = draft.map().days().get(i);}<rect class="${day.look()}" x="${i / 7 * 12}" y="${i % 7 * 12 + 16}" width="10" height="10" rx="${day.stayed() && !day.stays() ? 5 : 2}"><title>${day.date().toString()}</title></rect>@if(!day.month().isEmpty())<text x="${i / 7 * 12}" y="9">${day.month()}</text>@endif@endfor
         </svg>
         <p class="legend"><span><svg viewBox="0 0 9 9" aria-hidden="true"><rect class="f-accent" width="9" height="9" rx="2"/></svg>stays</span><span><svg viewBox="0 0 9 9" aria-hidden="true"><rect class="f-none" width="9" height="9" rx="2"/></svg>gone</span><span><svg viewBox="0 0 9 9" aria-hidden="true"><rect class="f-bad" width="9" height="9" rx="5"/></svg>kept now, not if you save</span></p>
-        <p class="note space">The newest backup of a client never expires by itself. Legal holds and locks always win.@if(!draft.value("retention-dr").isEmpty()) DR keeps by a rule of its own: ${draft.value("retention-dr")}.@endif</p>
+        <p class="note space">The newest backup of a client never expires automatically. Legal holds and locks always win.@if(!draft.value("retention-dr").isEmpty()) DR has its own retention: ${draft.value("retention-dr")}.@endif</p>
       @endif
     </div></div>
   </div>

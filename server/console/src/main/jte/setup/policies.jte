@@ -9,7 +9,7 @@
 !{var schedules = PaginationWindow.of(visit, "schedules", model.all().schedules());}
 @template.kit.page(visit = visit, title = "Policies", content = @`
 <div id="policies" data-live>
-  <div class="head"><div><h1>${model.all().title()}</h1><p>When something is backed up, when the backup counts as good, and how long it stays.</p></div>
+  <div class="head"><div><h1>${model.all().title()}</h1><p>When something is backed up, when the backup counts as good, and how long it is kept.</p></div>
     <div class="row">@template.kit.cli("holdfast policy list")@template.actions.link(visit = visit, words = "policy add", label = "New policy")</div></div>
   @if(policies.all() > 0)
     <table><thead><tr><th>Policy</th><th>Backs up</th><th class="p2">Good when it is</th><th class="p3">Keeps</th><th class="num p2">Clients</th><th>Is it met?</th></tr></thead><tbody>

@@ -4,7 +4,7 @@
 @param SetupChecklist model
 @template.kit.page(visit = visit, title = "First steps", content = @`
 <div id="steps" data-live>
-  <div class="head"><div><h1>${model.title()}</h1><p>${model.steps().stream().filter(SetupChecklist.Step::done).count()} of ${model.steps().size()} steps are done, on the way to backups that outlive this site.</p></div>
+  <div class="head"><div><h1>${model.title()}</h1><p>${model.steps().stream().filter(SetupChecklist.Step::done).count()} of ${model.steps().size()} steps are done, on the way to backups that survive the loss of this site.</p></div>
     @if(model.steps().getFirst().done() && CommandRunner.may(visit, "client add"))<div class="row"><a class="btn" href="/start/client">@template.kit.i("plus")Add a client</a></div>@endif</div>
   <ol class="steps first">
     @for(var step : model.steps())
@@ -18,7 +18,7 @@
   </ol>
 </div>
 <section class="block first space2" aria-labelledby="safe"><header><h2 id="safe">For the safe</h2></header>
-  <p class="soft gap">Keep the passphrase and a copy of a node's <code>mbr.json</code> away from both sites. Without the passphrase nobody can read the backups of a client that is lost. No page can see whether you have done so.</p>
-  @template.actions.link(visit = visit, words = "key check", label = "Try the passphrase")
+  <p class="soft gap">Keep the passphrase and a copy of a node's <code>mbr.json</code> away from both sites. Without the passphrase nobody can read the backups of a client that is lost. Holdfast cannot check whether you have done so.</p>
+  @template.actions.link(visit = visit, words = "key check", label = "Check the passphrase")
 </section>
 `)

@@ -76,7 +76,7 @@ public final class CatalogMigration {
             Consumer<String> progress,
             Turn turn)
             throws IOException {
-        String next = "The old database is whole, and still in use; repeat the move.";
+        String next = "The old database is intact, and still in use; repeat the move.";
         try (CatalogDatabase old = CatalogDatabase.open(from);
                 CatalogDatabase fresh = CatalogDatabase.open(to);
                 Connection source = old.connection();
@@ -89,7 +89,7 @@ public final class CatalogMigration {
             Map<String, Long> rows = copy(source, target, progress);
             turn.take();
             next =
-                    "The new database has every row, and is in use. Delete the old one: nobody may go on with it.";
+                    "The new database has every row, and is in use. Delete the old one: it must not be used again.";
             update(source, "UPDATE fence SET database_id = '" + UUID.randomUUID() + "'");
             return rows;
         } catch (SQLException e) {

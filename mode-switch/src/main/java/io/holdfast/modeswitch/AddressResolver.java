@@ -139,7 +139,8 @@ public final class AddressResolver {
             return Endpoint.parse(value);
         } catch (FormatException e) {
             throw new Unmapped(
-                    value, "Refused IP:" + value + ": it is no address (" + e.expected() + ").");
+                    value,
+                    "Refused IP:" + value + ": it is not an address (" + e.expected() + ").");
         }
     }
 

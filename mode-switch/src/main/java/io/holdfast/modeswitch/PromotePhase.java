@@ -26,7 +26,7 @@ final class PromotePhase {
             return;
         }
         if (d.config.leaves() && d.rules.has(ProtocolRule.LEAVING_STAYS_PASSIVE)) {
-            d.refuse("this site is being removed from the cluster, and takes over no more.");
+            d.refuse("this site is being removed from the cluster, and can no longer take over.");
             return;
         }
         switch (d.role) {
@@ -50,12 +50,11 @@ final class PromotePhase {
                     d.refuse(
                             "this site is "
                                     + d.role
-                                    + " below epoch "
+                                    + " and behind failover "
                                     + d.promise
-                                    + "; let it join the active site first, then use switchover. If"
-                                    + " the active site is lost for good, --force goes on from what"
-                                    + " this site has: what only the other site acknowledged is"
-                                    + " missing until it returns.");
+                                    + "; let it join the active site first, then use switchover. If the active"
+                                    + " site is permanently lost, --force continues from what this site has:"
+                                    + " what only the other site acknowledged is missing until it returns.");
                 }
             }
             case ACTIVE -> d.refuse("this site is ACTIVE already in epoch " + d.epoch + ".");
@@ -66,13 +65,12 @@ final class PromotePhase {
                     seal(d, forkEpoch(d), EpochChangeKind.FORCED);
                 } else {
                     d.refuse(
-                            "this site hands over to the other one; run failover there instead. If"
-                                    + " the other site is lost after the barrier, --force takes the"
-                                    + " move back in a new epoch.");
+                            "this site hands over to the other one; run failover there instead. If the"
+                                    + " other site is lost after the barrier, --force rolls the switchover back.");
                 }
             }
             case SEALING, PROMOTING ->
-                    d.refuse("a promotion is under way; watch it with 'holdfast status'.");
+                    d.refuse("a failover is in progress; watch it with 'holdfast status'.");
             case BOOT, WITNESS -> d.ignore(e);
         }
     }
@@ -281,12 +279,12 @@ final class PromotePhase {
                 + readQuorum(d)
                 + " members of site "
                 + d.config.site().word()
-                + ", and of those that promised ("
+                + ", and of those that voted ("
                 + String.join(", ", d.attempt.orElseThrow().promises())
                 + ") "
                 + (logs.isEmpty() ? "none" : "only " + String.join(", ", new TreeSet<>(logs)))
-                + " can give its log: something that was PROTECTED could be missing. Start or mend"
-                + " the other members";
+                + " can give its log: something that was PROTECTED"
+                + " could be missing. Start or repair the other members";
     }
 
     static void lineageOpen(SiteStateBuilder d, SiteEvent.LineageOpen e) {
@@ -334,7 +332,7 @@ final class PromotePhase {
         giveUp(
                 d,
                 switch (current.stage()) {
-                    case PROMISES -> limit + ", no promise from " + silent;
+                    case PROMISES -> limit + ", no vote from " + silent;
                     case TAILS ->
                             current.logs()
                                     .map(logs -> logsMissing(d, logs))
@@ -343,9 +341,10 @@ final class PromotePhase {
                                                     + ", the logs of "
                                                     + current.promises()
                                                     + " were not read");
-                    case LINEAGE -> limit + ", its lineage could not be opened";
-                    case COMMIT, TAKEOVER -> limit + ", its EpochChange was not committed";
-                    case LEASE -> limit + ", the lead was not held for a lease";
+                    case LINEAGE -> limit + ", its cluster state could not be opened";
+                    case COMMIT, TAKEOVER ->
+                            limit + ", the change of active site was not committed";
+                    case LEASE -> limit + ", leadership was not held for a full lease";
                     case WITNESS, JOBS, BARRIER, SEAL, HANDOVER -> limit;
                 });
     }

@@ -172,14 +172,14 @@ final class StretchedClusterPhase {
                 d.refuse(
                         "Raft still has a leader, "
                                 + d.group.leader()
-                                + ": wait until this site leads, or --force a lineage of its own.");
+                                + ": wait until this site leads, or use --force to continue alone.");
             } else {
                 return false;
             }
             return true;
         }
         if (d.role == SiteRole.AWAIT_CONFIRM && d.promise.equals(d.epoch)) {
-            d.refuse("this site leads in epoch " + d.epoch + " and goes on by itself.");
+            d.refuse("this site leads in epoch " + d.epoch + " and continues automatically.");
             return true;
         }
         d.become(SiteRole.PROMOTING);

@@ -31,15 +31,15 @@ final class SwitchoverPhase {
             d.refuse(
                     "replication is "
                             + d.replication
-                            + ", and a planned move loses nothing only from SYNC. Wait for it.");
+                            + ", and a switchover loses nothing only from SYNC. Wait for it.");
         } else if (!e.lagBounded()) {
             d.refuse("chunks or catalog lag too far behind; wait for them.");
         } else if (!e.silentMembers().isEmpty() && !d.group.stretched()) {
             d.refuse(
-                    "own members do not answer: "
+                    "nodes of this site do not answer: "
                             + new TreeSet<>(e.silentMembers())
-                            + ". Start them. One that is lost for good is replaced at its address;"
-                            + " see: holdfast readmit --help");
+                            + ". Start them. One that is permanently lost is"
+                            + " replaced at its address; see: holdfast readmit --help");
         } else {
             d.become(SiteRole.DRAINING);
             d.attempt =

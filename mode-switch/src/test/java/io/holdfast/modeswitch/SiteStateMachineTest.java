@@ -263,7 +263,7 @@ class SiteStateMachineTest {
         assertThat(short2.refusal())
                 .contains("promotion to epoch 2.dr")
                 .contains("needs the logs of 2 members of site dr")
-                .contains("those that promised (d1, d3) only d1 can give its log");
+                .contains("those that voted (d1, d3) only d1 can give its log");
         Driver nobody =
                 oneLogOfTwo().on(new SiteEvent.PromiseDurable("d2", E2)).on(logs(all, Set.of()));
         nobody.expect(SiteRole.STANDBY, "PersistRole", "Refuse");
@@ -279,7 +279,7 @@ class SiteStateMachineTest {
                                 .on(new SiteEvent.TailsRead(E2, Set.of("d1", "d3")))
                                 .on(new SiteEvent.Tick(SiteConfig.ATTEMPT_MILLIS))
                                 .refusal())
-                .contains("its lineage could not be opened");
+                .contains("its cluster state could not be opened");
     }
 
     @Test
@@ -572,7 +572,8 @@ class SiteStateMachineTest {
         Driver local = activeLocal().on(new SiteEvent.HigherEpochSeen("d1", E2));
         local.on(new SiteEvent.OperatorFailover(false, List.of()))
                 .expect(SiteRole.FENCED, "Refuse");
-        assertThat(local.last.getFirst().toString()).contains("below epoch 2.dr", "--force");
+        assertThat(local.last.getFirst().toString())
+                .contains("and behind failover 2.dr", "--force");
         local.on(new SiteEvent.OperatorFailover(true, List.of()))
                 .expect(SiteRole.SEALING, "PersistPromise", "CloseAckGate");
         assertThat(local.state.promise()).isEqualTo(E3);

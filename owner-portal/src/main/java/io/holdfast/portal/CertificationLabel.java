@@ -27,7 +27,7 @@ public record CertificationLabel(
         }
         return system.verdict() == null
                 ? "never certified"
-                : system.until() == null ? "unknown" : "certification ran out";
+                : system.until() == null ? "unknown" : "certification expired";
     }
 
     /** The answer to an auditor, in a sentence. */
@@ -46,7 +46,7 @@ public record CertificationLabel(
                     case CERTIFIED -> " is certified: " + tested;
                     case NOT_CERTIFIED ->
                             " is not certified: " + tested + ", and was not satisfied";
-                    case UNKNOWN -> " is certified no more: " + tested;
+                    case UNKNOWN -> " is no longer certified: " + tested;
                 };
     }
 
@@ -66,9 +66,9 @@ public record CertificationLabel(
     public String life() {
         Moment until = system.until();
         if (until == null) {
-            return "a good verdict counts for " + system.lifeDays() + " days";
+            return "a certification is valid for " + system.lifeDays() + " days";
         }
-        return (daysLeft() > 0 ? "good until " : "ran out on ") + date.apply(until);
+        return (daysLeft() > 0 ? "valid until " : "expired on ") + date.apply(until);
     }
 
     /** What a test has brought back, as in {@code 12 files, 1.9 TB in 14 min}. */

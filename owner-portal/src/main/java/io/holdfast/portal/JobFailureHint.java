@@ -31,21 +31,21 @@ public record JobFailureHint(String what, String advice) {
             List.of(
                     new Rule(
                             "permission denied|may not be read",
-                            "Give the agent's user the right to it."),
-                    new Rule("no space left|quota exceeded", "Make room on that disk."),
-                    new Rule("folder for copies", "Ask the backup team to make it."),
+                            "Give the agent's user permission to access it."),
+                    new Rule("no space left|quota exceeded", "Free up space on that disk."),
+                    new Rule("folder for copies", "Ask the backup team to create it."),
                     new Rule(
-                            "does not exist on this system|is not there|disk was mounted|disk not mounted",
+                            "does not exist on this system|is not there|is missing, or|disk was mounted|disk not mounted",
                             "Mount what should be there. If it has moved, or is gone on purpose, tell the backup team."),
                     new Rule(
                             "vanished|changed while",
                             "It was in use. If that happens each time, ask the backup team for snapshots."),
                     new Rule(
-                            "agent.{0,200}(not answer|not reach|unreachable|said nothing)",
+                            "agent.{0,200}(not answer|not reach|unreachable|said nothing|not reported)",
                             "Switch the system on, and see that its agent runs."),
                     new Rule(
                             "^the program|program (before|after)",
-                            "Look at the program that runs before or after this backup."));
+                            "Check the program that runs before or after this backup."));
 
     private static final String OTHERWISE = "Tell the backup team; they see this job, too.";
 

@@ -69,7 +69,7 @@ public class MessagePages {
     HttpResponse<?> write(PortalRequest stay, UUID id) {
         return stay.saved(
                 "/systems/" + id + "/messages",
-                "Your message is kept",
+                "Your message is saved",
                 stay.api().writeMessage(new OwnerApi.Writing(id.toString(), stay.field("text"))));
     }
 
@@ -90,7 +90,7 @@ public class MessagePages {
                         stay.number("keep", -1));
         try {
             return stay.saved(
-                    "/settings", "Your settings are kept", stay.api().changeSettings(wish));
+                    "/settings", "Your settings are saved", stay.api().changeSettings(wish));
         } catch (ApiException e) {
             if (e.kind() != ApiException.Kind.USAGE) {
                 throw e;
@@ -111,7 +111,7 @@ public class MessagePages {
                 .orElseThrow(() ->
                         new ApiException(
                                 ApiException.Kind.USAGE,
-                                "The form is not understood.",
-                                "Load its page again."));
+                                "The form is invalid.",
+                                "Reload the page."));
     }
 }

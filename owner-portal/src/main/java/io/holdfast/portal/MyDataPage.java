@@ -87,7 +87,7 @@ public record MyDataPage(List<Card> all, Map<UUID, Row> jobs, int skip) {
     public String title() {
         long troubled = all.stream().filter(Card::isTroubled).count();
         if (all.isEmpty()) {
-            return "No system is yours yet";
+            return "No systems are assigned to you yet";
         }
         if (troubled > 0) {
             return all.size() == 1
@@ -100,7 +100,7 @@ public record MyDataPage(List<Card> all, Map<UUID, Row> jobs, int skip) {
                             + " attention";
         }
         if (inUse().isEmpty()) {
-            return "Your systems are backed up no more";
+            return "Your systems are no longer backed up";
         }
         return inUse().stream()
                         .allMatch(card ->
@@ -112,7 +112,7 @@ public record MyDataPage(List<Card> all, Map<UUID, Row> jobs, int skip) {
     /** What stands below it. */
     public String lead() {
         if (all.isEmpty()) {
-            return "The backup team says whose each system is. Tell them which are yours.";
+            return "The backup team assigns systems to owners. Tell them which are yours.";
         }
         long restorable = all.stream().filter(card -> card.history().newest() != null).count();
         long open =

@@ -29,15 +29,15 @@ public class MyDataPages {
         if (!answer.matches("yes|no") || stay.fields("system").isEmpty()) {
             throw new ApiException(
                     ApiException.Kind.USAGE,
-                    "The form has no answer, or no system is ticked.",
+                    "Choose an answer and at least one system.",
                     "Go back, and choose.");
         }
         List<UUID> ids = stay.fields("system").stream().map(id -> stay.system(id).id()).toList();
         return stay.saved(
                 "/",
                 answer.equals("yes")
-                        ? "Thank you. That is noted"
-                        : "The backup team is shown that. It is noted",
+                        ? "Thank you. Your answer is saved"
+                        : "The backup team will see your answer. It is saved",
                 stay.api().acknowledge(new OwnerApi.Acknowledgement(ids, answer.equals("no"))));
     }
 
@@ -63,7 +63,7 @@ public class MyDataPages {
         return stay.done(
                 "/jobs/" + id,
                 switch (stay.api().cancelJob(id).state()) {
-                    case OPEN -> "Asked to stop";
+                    case OPEN -> "Cancellation requested";
                     case CANCELLED -> "Cancelled";
                     case COMPLETE, COMPLETE_WITH_WARNINGS, FAILED, CHECKPOINTED ->
                             "It had ended already";

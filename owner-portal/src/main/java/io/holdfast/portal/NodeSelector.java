@@ -161,7 +161,7 @@ final class NodeSelector {
                 ? said
                 : new ApiException(
                         ApiException.Kind.UNAVAILABLE,
-                        "The portal cannot reach the backup cluster, or is not let in there.",
+                        "The portal cannot reach the backup cluster, or was denied access.",
                         "Your backups do not depend on this portal. Try again in a minute, or tell the backup team.");
     }
 

@@ -360,7 +360,7 @@ public class OwnerRestorePages {
         UUID piece = job.piece();
         if (piece == null || !job.kind().equals("restore")) {
             throw new ApiException(
-                    ApiException.Kind.USAGE, "That job is no restore.", "Go back to your data.");
+                    ApiException.Kind.USAGE, "That job is not a restore.", "Go back to your data.");
         }
         RestoreJobStep step =
                 new RestoreJobStep(
@@ -430,7 +430,7 @@ public class OwnerRestorePages {
         String answer = stay.field("satisfied");
         if (!answer.matches("yes|no")) {
             throw new ApiException(
-                    ApiException.Kind.USAGE, "The form has no answer.", "Go back, and choose one.");
+                    ApiException.Kind.USAGE, "No answer was selected.", "Go back, and choose one.");
         }
         Saved<OwnerApi.Verdict> saved =
                 stay.api()
@@ -439,6 +439,6 @@ public class OwnerRestorePages {
                                         stay.api().restoreTest(id),
                                         answer.equals("yes"),
                                         OwnerApi.Writing.plain(stay.field("comment"))));
-        return stay.saved("/jobs/" + id, "Your verdict is kept", saved);
+        return stay.saved("/jobs/" + id, "Your verdict is saved", saved);
     }
 }

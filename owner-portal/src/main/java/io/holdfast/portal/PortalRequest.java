@@ -225,7 +225,7 @@ public final class PortalRequest extends WebExchange {
     public MutableHttpResponse<?> problem(HttpStatus code, String title, String what, String next) {
         String advice =
                 next.matches(".*\\bholdfast\\b.*")
-                        ? "If that stays so, tell the backup team."
+                        ? "If this persists, tell the backup team."
                         : next;
         return render("problem", new ErrorPages.Shown(title, what, advice, isSignedIn()))
                 .status(code);

@@ -112,7 +112,7 @@ public class SignInPages {
             }
             return form(
                             stay,
-                            "This link was used, has ended, or is not one of this portal. The backup team makes you a new one.")
+                            "This link is used, expired, or for another portal. Ask the backup team for a new one.")
                     .status(HttpStatus.FORBIDDEN);
         }
     }

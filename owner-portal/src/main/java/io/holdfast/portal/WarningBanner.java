@@ -24,7 +24,7 @@ public record WarningBanner(String lead, String text) {
             return Optional.of(
                     new WarningBanner(
                             "No backup or restore can start at the moment.",
-                            "These pages show what was known before."));
+                            "These pages show the last known state."));
         }
         if (!sites.atDr()) {
             return Optional.empty();
@@ -36,6 +36,6 @@ public record WarningBanner(String lead, String text) {
                                 + (change == null
                                         ? "."
                                         : " since " + date.apply(change.at()) + "."),
-                        "Systems that have a stand-in there are backed up and restored. The others wait for the main site."));
+                        "Systems that have a stand-in (a replacement machine) there are backed up and restored. The others wait for the main site."));
     }
 }

@@ -11,12 +11,13 @@ class JobFailureHintTest {
             delimiter = '|',
             textBlock =
                     """
-                    cannot be read, left out: permission denied | the right to it
+                    cannot be read, skipped: permission denied | permission to access
                     Source /srv does not exist on this system; nothing was backed up | Mount
                     this source is not there, or behind a symlink | Mount
                     vanished before it was read | in use
                     The agent has said nothing for 10 min | Switch the system on
-                    No space left on device | Make room
+                    The agent has not reported for 10 min | Switch the system on
+                    No space left on device | Free up space
                     Catalog main did not answer for 5 min | Tell the backup team
                     """)
     void aMessageGetsItsAdvice(String message, String advice) {

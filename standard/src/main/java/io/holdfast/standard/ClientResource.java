@@ -191,7 +191,7 @@ public record ClientResource(
                     "client source",
                     named.method() + "://...",
                     0,
-                    "a name without a password: that belongs into a file on the client");
+                    "a name without a password: that belongs in a file on the client");
         }
         if (named.isTree() && !alone) {
             throw new FormatException(

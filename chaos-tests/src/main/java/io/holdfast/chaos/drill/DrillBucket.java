@@ -131,7 +131,7 @@ final class DrillBucket {
 
     private void requireWhole(String node)
             throws IOException, CommandFailed, DrillFailed, InterruptedException {
-        screen.phase("make the store of " + node + " anew, of its bucket alone");
+        screen.phase("rebuild the store of " + node + " from its bucket alone");
         double until = Poller.seconds() + WAIT_SECONDS;
         while (true) {
             Thread.sleep(2_000); // the tail's second, and its way to the bucket

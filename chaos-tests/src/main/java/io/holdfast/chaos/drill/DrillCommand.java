@@ -27,12 +27,11 @@ import picocli.CommandLine.Spec;
 @Command(
         name = "drill",
         description = {
-            "Loses a whole site, on your own files, and comes home again.",
-            "Starts a throw-away cluster of two sites on loopback addresses of this machine, backs up"
-                    + " copies of DIR, kills the local site, goes on at DR, returns, and compares every"
-                    + " byte. DIR is only read. Everything lies in one temporary folder (below TMPDIR),"
-                    + " which is removed at the end; it grows to five times DIR and 1.5 GB, with --keep"
-                    + " to nine times."
+            "Simulate the loss of a site, failover and failback, on a copy of your own files.",
+            "Starts a throw-away cluster of two sites on loopback addresses of this machine, backs"
+                    + " up copies of DIR, kills the local site, continues at DR, returns, and compares every"
+                    + " byte. DIR is only read. Everything is in one temporary folder (below TMPDIR), which is"
+                    + " removed at the end; it grows to five times DIR and 1.5 GB, with --keep to nine times."
         },
         footer = {
             "",
@@ -58,7 +57,7 @@ final class DrillCommand implements Callable<Integer> {
             names = "--keep",
             description =
                     "Leave the cluster running at the end, also when the drill failed, and say how to"
-                            + " look at it. One that has held gets a portal, and a data owner to sign in as.")
+                            + " look at it. A drill that passed gets a portal, and a data owner to sign in as.")
     boolean keep;
 
     @Option(
@@ -67,7 +66,7 @@ final class DrillCommand implements Callable<Integer> {
             defaultValue = "p2-small",
             description = {
                 "Two servers, or six; with p3-small and p3 three or five, one of them a witness, and",
-                "DR takes over by itself. Default: ${DEFAULT-VALUE}."
+                "DR takes over automatically. Default: ${DEFAULT-VALUE}."
             })
     String profile = "p2-small";
 
@@ -89,7 +88,7 @@ final class DrillCommand implements Callable<Integer> {
             names = "--storages",
             paramLabel = "N",
             description =
-                    "A pool of so many storages at the local site: one is killed in the middle of a backup, and a new one is added. Default: 1, no pool.")
+                    "A pool of this many storages at the local site: one is killed in the middle of a backup, and a new one is added. Default: 1, no pool.")
     int storages = 1;
 
     /** The nodes whose stores are in a bucket: the first of a site has its storage. */
@@ -122,7 +121,7 @@ final class DrillCommand implements Callable<Integer> {
             topology = DrillTopology.of(profile).withStorages(storages);
             if (storages > 1 && isS3(localStorage)) {
                 throw new IllegalArgumentException(
-                        "A pool keeps nothing in a bucket: leave out --storages or --local-storage.");
+                        "A pool keeps nothing in a bucket: omit --storages or --local-storage.");
             }
             source = source(directory, home());
             if (!inBucket(topology).isEmpty() && Files.notExists(DrillBucket.server(home()))) {

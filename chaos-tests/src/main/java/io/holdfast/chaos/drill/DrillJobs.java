@@ -104,7 +104,7 @@ final class DrillJobs {
     static UUID piece(JobView job) throws DrillFailed {
         UUID piece = job.piece();
         if (piece == null) {
-            throw new DrillFailed("job " + job.id() + " has no data piece");
+            throw new DrillFailed("job " + job.id() + " has no backup");
         }
         return piece;
     }

@@ -131,7 +131,7 @@ final class DrillPool {
             return;
         }
         String lost = nodes.removeLast();
-        TreeDigest before = jobs.digest("photograph the other client's files", tree);
+        TreeDigest before = jobs.digest("checksum the other client's files", tree);
         Path videos = Files.createDirectory(tree.resolve("videos-of-the-drill"));
         UUID job = startBackup(videos);
         screen.phase("storage " + lost + " is killed in the middle of it");
@@ -139,7 +139,7 @@ final class DrillPool {
         processes.kill(List.of(lost));
         workspace.discard(launch.store(lost));
         UUID piece = DrillJobs.piece(jobs.awaitJob(job));
-        TreeDigest after = jobs.digest("photograph its files", tree);
+        TreeDigest after = jobs.digest("checksum its files", tree);
         restore("older backup, a storage lost", older, before, tree);
 
         screen.phase("a new storage takes its place");
@@ -147,14 +147,14 @@ final class DrillPool {
         settle();
         holdfast.shown("node", "remove", lost, "--yes");
         waits.awaitStatus(
-                "a sound pool",
+                "a healthy pool",
                 members(),
                 SECONDS,
                 s ->
                         s.unprotectedPieces() == 0
                                 && s.stores().stream().allMatch(StatusView.Store::reachable));
         waits.await(
-                "every data piece DR_PROTECTED again",
+                "every backup DR_PROTECTED again",
                 SECONDS,
                 holdfast::pieces,
                 all -> all.stream().allMatch(p -> p.protection() == Protection.DR_PROTECTED),
@@ -185,7 +185,7 @@ final class DrillPool {
             if (job.state() == JobView.State.OPEN) {
                 return id;
             }
-            screen.fact("it was faster than the eye (" + job.state() + "); once more with more");
+            screen.fact("it finished too quickly (" + job.state() + "); retrying with more data");
         }
         throw new DrillFailed("no backup was seen with a durable chunk before its end");
     }

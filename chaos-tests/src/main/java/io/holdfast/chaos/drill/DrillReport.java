@@ -220,7 +220,7 @@ final class DrillReport {
                     .build()
                     .writeValueAsString(all);
         } catch (JsonProcessingException e) {
-            throw new IllegalStateException("a report that is no JSON", e);
+            throw new IllegalStateException("a report that is not valid JSON", e);
         }
     }
 
@@ -330,7 +330,7 @@ final class DrillReport {
                     reconciled == null || reconciled.merged().isEmpty()
                             ? ""
                             : "   ("
-                                    + UnitFormat.plural(reconciled.merged().size(), "data piece")
+                                    + UnitFormat.plural(reconciled.merged().size(), "backup")
                                     + " came back with the site)";
             out.printf(
                     Locale.ROOT,

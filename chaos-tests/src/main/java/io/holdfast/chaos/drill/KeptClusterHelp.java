@@ -8,7 +8,7 @@ import java.util.List;
 /** Prints the instructions for a cluster that keeps running after its drill. */
 final class KeptClusterHelp {
     private static final List<String> LOOKS =
-            List.of("status", "pieces", "jobs", "loss-ledger", "reconcile", "client list");
+            List.of("status", "backups", "jobs", "loss-ledger", "reconcile", "client list");
 
     private KeptClusterHelp() {}
 
@@ -32,7 +32,7 @@ final class KeptClusterHelp {
         List<String> lines = new ArrayList<>();
         lines.add("The cluster is still running. Look at it:");
         LOOKS.forEach(look -> lines.add("  " + program + " " + look + context));
-        lines.add("End it:");
+        lines.add("Stop it:");
         lines.add(
                 "  kill -KILL "
                         + String.join(" ", pids.stream().map(String::valueOf).toList())

@@ -145,7 +145,7 @@ final class SiteLossDrill {
         if (!uncopied.isEmpty()) {
             screen.fact(
                     UnitFormat.plural(uncopied.size(), "path")
-                            + " could not be read and are left out, first: "
+                            + " could not be read and are skipped, first: "
                             + uncopied.iterator().next());
         }
         screen.phase("certificates, Master Backup Record, keys");
@@ -251,7 +251,7 @@ final class SiteLossDrill {
 
     private void backUp() throws DrillFailed, CommandFailed, IOException {
         screen.step(2, "Back up: full, then what has changed");
-        firstFullDigest = jobs.digest("photograph the critical client's files", critical());
+        firstFullDigest = jobs.digest("checksum the critical client's files", critical());
         JobView full =
                 jobs.backup(
                         "full backup of " + DrillTopology.CRITICAL, DrillTopology.CRITICAL, true);
@@ -261,14 +261,14 @@ final class SiteLossDrill {
         screen.phase("a day's work on the critical client");
         List<TreeMutator.Change> changes = new TreeMutator(critical(), "day-1", 101).apply(100);
         screen.fact(TreeMutator.summary(changes));
-        newestProtectedDigest = jobs.digest("photograph its files again", critical());
+        newestProtectedDigest = jobs.digest("checksum its files again", critical());
         JobView incremental =
                 jobs.backup(
                         "incremental backup of " + DrillTopology.CRITICAL,
                         DrillTopology.CRITICAL,
                         false);
         newestProtected = DrillJobs.piece(incremental);
-        otherDigest = jobs.digest("photograph the other client's files", other());
+        otherDigest = jobs.digest("checksum the other client's files", other());
         JobView unchanged =
                 jobs.backup(
                         "incremental backup of " + DrillTopology.OTHER + ", nothing changed",
@@ -281,11 +281,11 @@ final class SiteLossDrill {
     // ------------------------------------------------------------------ 3
 
     private void protect() throws DrillFailed, CommandFailed, IOException, InterruptedException {
-        screen.step(3, "Wait until every data piece is at DR");
+        screen.step(3, "Wait until every backup is at DR");
         screen.phase("chunks, manifests, catalog rows, keys");
         List<PieceView> pieces =
                 waits.await(
-                        "every data piece DR_PROTECTED",
+                        "every backup DR_PROTECTED",
                         PROTECT_SECONDS,
                         holdfast::pieces,
                         list ->
@@ -323,13 +323,13 @@ final class SiteLossDrill {
     private void loseTheSite()
             throws DrillFailed, CommandFailed, IOException, InterruptedException {
         screen.step(4, "Lose the local site, at a bad moment");
-        screen.phase("DR stands still (SIGSTOP)");
+        screen.phase("pause DR (SIGSTOP)");
         List<String> dr = topology.drProcesses();
         screen.command("kill -STOP " + pids(dr));
         processes.pause(dr);
         screen.phase("another day's work on the critical client");
         screen.fact(TreeMutator.summary(new TreeMutator(critical(), "day-2", 102).apply(150)));
-        unprotectedDigest = jobs.digest("photograph its files", critical());
+        unprotectedDigest = jobs.digest("checksum its files", critical());
         // No change that DR lacks can be older than the first command that it cannot hear of.
         long oldestChangeNanos = System.nanoTime();
         JobView alone =
@@ -400,7 +400,7 @@ final class SiteLossDrill {
                 Poller.pause();
                 job = holdfast.job(job.id());
             }
-            screen.fact("it was faster than the eye (" + job.state() + "); once more with more");
+            screen.fact("it finished too quickly (" + job.state() + "); retrying with more data");
             bytes *= 2;
         }
         throw new DrillFailed("no backup was seen with a durable chunk before its end");
@@ -412,10 +412,10 @@ final class SiteLossDrill {
         screen.step(
                 5,
                 topology.isAutomatic()
-                        ? "DR takes over by itself: no command, and no passphrase"
+                        ? "DR takes over automatically: no command, and no passphrase"
                         : "Fail over at DR, by one command and without a passphrase");
         Path state = Files.createDirectories(system(DrillTopology.CRITICAL).resolve("dr-state"));
-        Files.writeString(state.resolve("orders.log"), "orders taken at DR\n");
+        Files.writeString(state.resolve("orders.log"), "jobs accepted at DR\n");
         TimedFailover takeover =
                 new TimedFailover(topology, holdfast, waits, screen, report, killedNanos);
         restoreAtDr = takeover.run(Objects.requireNonNull(newestProtected), critical(), state);
@@ -427,15 +427,15 @@ final class SiteLossDrill {
     private void restoreAtDr()
             throws DrillFailed, CommandFailed, IOException, InterruptedException {
         screen.step(6, "Restore onto the critical client's DR system, and compare");
-        screen.phase("every protected data piece is known at DR");
+        screen.phase("every protected backup is known at DR");
         Set<UUID> known = new HashSet<>();
         holdfast.pieces().forEach(p -> known.add(p.piece()));
         List<UUID> lost = protectedPieces.stream().filter(p -> !known.contains(p)).toList();
         if (!lost.isEmpty()) {
             throw new DrillFailed("DR_PROTECTED, but not known at DR: " + lost);
         }
-        screen.fact(UnitFormat.plural(known.size(), "data piece") + " in the combined catalog");
-        screen.phase("restore the newest protected piece");
+        screen.fact(UnitFormat.plural(known.size(), "backup") + " in the combined catalog");
+        screen.phase("restore the newest protected backup");
         jobs.awaitJob(Objects.requireNonNull(restoreAtDr));
         if (jobs.compare(
                 "newest protected, at DR",
@@ -460,10 +460,10 @@ final class SiteLossDrill {
     // ------------------------------------------------------------------ 7
 
     private void goOnAtDr() throws DrillFailed, CommandFailed, IOException, InterruptedException {
-        screen.step(7, "Go on at DR");
+        screen.step(7, "Continue at DR");
         screen.phase("a day's work on the DR system");
         screen.fact(TreeMutator.summary(new TreeMutator(critical(), "day-3", 103).apply(120)));
-        drDigest = jobs.digest("photograph its files", critical());
+        drDigest = jobs.digest("checksum its files", critical());
         JobView job =
                 jobs.backup(
                         "backup of " + DrillTopology.CRITICAL + " at DR",
@@ -531,7 +531,7 @@ final class SiteLossDrill {
         report.event(returned, "local site started again");
         Set<String> roles = new LinkedHashSet<>();
         waits.awaitStatus(
-                "local fenced by DR's epoch",
+                "local fenced by DR",
                 everything(),
                 RETURN_SECONDS,
                 s -> {
@@ -551,7 +551,7 @@ final class SiteLossDrill {
                             && roles.stream().anyMatch(FENCED_ROLES::contains);
                 });
         screen.fact(
-                "it finds the higher epoch and is fenced; its role: " + String.join(", ", roles));
+                "it learns of the failover and is fenced; its role: " + String.join(", ", roles));
 
         screen.phase("merge and catch up");
         ReconcileView reconciled =
@@ -565,7 +565,7 @@ final class SiteLossDrill {
         report.failback(difference.missingAtFirst(), reconciled.bytesMoved());
         for (ReconcileView.Merged merged : reconciled.merged()) {
             screen.fact(
-                    "merged: piece "
+                    "merged: backup "
                             + merged.piece()
                             + " of "
                             + merged.clientName()
@@ -582,12 +582,12 @@ final class SiteLossDrill {
                             p.piece().equals(unprotected)
                                     && p.protection() == Protection.DR_PROTECTED)) {
                 throw new DrillFailed(
-                        "piece " + unprotected + " was acknowledged at local and is not at DR");
+                        "backup " + unprotected + " was acknowledged at local and is not at DR");
             }
-            screen.fact("piece " + unprotected + " came back with its site: at both sites now");
+            screen.fact("backup " + unprotected + " came back with its site: at both sites now");
         } else if (reconciled.merged().stream().noneMatch(m -> m.piece().equals(unprotected))) {
             throw new DrillFailed(
-                    "piece " + unprotected + " was acknowledged at local and was not merged");
+                    "backup " + unprotected + " was acknowledged at local and was not merged");
         }
         screen.fact(
                 "moved "
@@ -612,21 +612,21 @@ final class SiteLossDrill {
         }
         screen.fact("compared again: local lacks nothing that DR has");
         TimedFailover.showLedger(holdfast.lossLedger(), screen, report);
-        report.event(Poller.sinceNanos(killedNanos), "unprotected piece merged, local caught up");
+        report.event(Poller.sinceNanos(killedNanos), "unprotected backup merged, local caught up");
         Path merged = system(DrillTopology.CRITICAL).resolve("merged");
         jobs.restore(
-                "restore the merged piece",
+                "restore the merged backup",
                 Objects.requireNonNull(unprotected),
                 DrillTopology.CRITICAL,
                 merged);
         if (jobs.compare(
-                "merged piece, never seen by DR before",
+                "merged backup, never seen by DR before",
                 Objects.requireNonNull(unprotectedDigest),
                 merged)) {
             workspace.discard(merged);
         }
 
-        screen.phase("planned switchover home");
+        screen.phase("planned switchover back to local");
         waits.awaitStatus(
                 "replication in SYNC with local",
                 allServers(),
@@ -650,7 +650,8 @@ final class SiteLossDrill {
                         + "; resumed: "
                         + String.join(", ", switchover.resumed())
                         + suspended(switchover.suspended()));
-        report.event(Poller.sinceNanos(killedNanos), "home: local active in epoch " + home.epoch());
+        report.event(
+                Poller.sinceNanos(killedNanos), "failback: local active in epoch " + home.epoch());
         screen.end();
     }
 
@@ -680,8 +681,7 @@ final class SiteLossDrill {
                 other());
         jobs.compare("the other client, at local", Objects.requireNonNull(otherDigest), other());
         report.event(Poller.sinceNanos(killedNanos), "restored at local and compared");
-        jobs.backup(
-                "backup of " + DrillTopology.OTHER + " as on any day", DrillTopology.OTHER, false);
+        jobs.backup("regular backup of " + DrillTopology.OTHER, DrillTopology.OTHER, false);
         bucket.requireWhole();
         screen.end();
     }

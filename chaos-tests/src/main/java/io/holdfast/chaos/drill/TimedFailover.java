@@ -124,7 +124,7 @@ final class TimedFailover {
                 last = String.valueOf(notYet.getMessage());
             }
             if (Poller.sinceNanos(killedNanos) > 2 * AUTOMATIC_SECONDS) {
-                throw new DrillFailed("DR did not take over by itself; last seen: " + last);
+                throw new DrillFailed("DR did not take over automatically; last seen: " + last);
             }
             Poller.pause();
         }

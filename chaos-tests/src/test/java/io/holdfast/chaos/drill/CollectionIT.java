@@ -245,7 +245,7 @@ class CollectionIT {
             assertThat(store.problem()).isEmpty();
             long copies =
                     store.groups().stream()
-                            .filter(g -> g.reason().startsWith("copies of the cluster's record"))
+                            .filter(g -> g.reason().startsWith("copies of the cluster state"))
                             .mapToLong(GcPlanView.Group::bytes)
                             .sum();
             assertThat(copies).isPositive();
@@ -262,7 +262,7 @@ class CollectionIT {
                     .as("what expired")
                     .anyMatch(g ->
                             g.outcome().equals("DELETED")
-                                    && g.reason().contains("a hole of its pack")
+                                    && g.reason().contains("takes no space on the disk")
                                     && g.bytes() > BIG * 9 / 10);
             assertThat(store.pieces())
                     .extracting(GcPlanView.Piece::piece)
@@ -318,15 +318,16 @@ class CollectionIT {
             assertThat(kept(holdfast, piece).state()).isEqualTo("ENDING");
             assertThat(holdfast.gc().expired()).isZero();
             cluster.restoresTo(piece, atBackup, "ending");
-            assertThat(cluster.says(0, "undelete")).contains("data piece of crit");
-            assertThat(cluster.says(0, "undelete", piece.toString())).contains("They stay");
+            assertThat(cluster.says(0, "undelete")).contains("backup of crit");
+            assertThat(cluster.says(0, "undelete", piece.toString())).contains("Undeleted:");
             assertThat(kept(holdfast, piece).state()).isEqualTo("NORMAL");
 
             HoldView hold = holdfast.hold(piece);
             assertThat(holdfast.release(hold.id()).until()).isNotNull();
             assertThat(SmallCluster.refused(() -> holdfast.expire(piece)).getMessage())
                     .contains("case 4711");
-            assertThat(cluster.says(0, "undelete", hold.id().toString())).contains("hold on piece");
+            assertThat(cluster.says(0, "undelete", hold.id().toString()))
+                    .contains("hold on backup");
             assertThat(cluster.says(0, "hold", "list")).contains("case 4711");
 
             String policy = policy(holdfast);

@@ -175,7 +175,7 @@ class ConsoleIT extends ConsoleFixture {
         browser.look("way-home");
         browser.type("Type the name", "acme");
         browser.press("Switch over to local");
-        browser.await("The cluster is home again");
+        browser.await("The cluster is back at the local site");
         browser.look("home");
         browser.open("https://" + LOCAL + ":8444/");
         browser.await("Your client can be restored at both sites");
@@ -183,7 +183,7 @@ class ConsoleIT extends ConsoleFixture {
         browser.open("/audit?text=fail+over");
         assertThat(browser.page.locator("main tbody").innerText()).contains(user);
         browser.press("Verify every copy");
-        browser.await("whole at every node");
+        browser.await("intact at every node");
     }
 
     /** A viewer is made, opens every page, and sends each form that the administrator has seen, with her own token. */
@@ -227,7 +227,8 @@ class ConsoleIT extends ConsoleFixture {
                                                                         "csrf=[^&]*", token)))
                                         .text())
                         .as(to)
-                        .doesNotContain("of another session", "This is a bug", "Sign in to"));
+                        .doesNotContain(
+                                "belongs to another session", "This is a bug", "Sign in to"));
         JsonNode done =
                 holdfast(
                         "audit list --who vera --result done --context "
@@ -241,7 +242,7 @@ class ConsoleIT extends ConsoleFixture {
         browser.open(link);
         browser.look("first-password");
         browser.type("New password", PASSWORD);
-        browser.type("Once more", PASSWORD);
+        browser.type("Repeat password", PASSWORD);
         browser.press("Set it");
     }
 }

@@ -71,7 +71,7 @@ class ConsoleStatesIT extends ConsoleFixture {
             enter(DR);
             walk("witness", List.of("/cluster", "/dr", "/settings"));
             browser.open("/takeover");
-            browser.await(browser.page.getByText("takes over by itself"));
+            browser.await(browser.page.getByText("takes over automatically"));
             browser.look("witness-takeover");
             processes.kill(List.of("l1"));
             browser.await("DR has taken over");
@@ -187,8 +187,8 @@ class ConsoleStatesIT extends ConsoleFixture {
                 .contains("restore-operator:group=standard,security-officer");
         ask("user set sam --password-file @secret --passphrase-file @secret");
         browser.open("/approvals");
-        browser.press("Ask for four eyes");
-        browser.press("Ask for four eyes");
+        browser.press("Turn on approval");
+        browser.press("Turn on approval");
         browser.await("waits for a second person");
         browser.look("approval-on");
         browser.press("Continue");
@@ -202,7 +202,7 @@ class ConsoleStatesIT extends ConsoleFixture {
         browser.look("approval-request");
         browser.type("Type the name", "acme");
         browser.press("Approve");
-        browser.await(browser.page.getByText("Four eyes are on"));
+        browser.await(browser.page.getByText("Two-person approval is on"));
     }
 
     private void reject() {
@@ -221,7 +221,7 @@ class ConsoleStatesIT extends ConsoleFixture {
         browser.await("Nothing waits");
         browser.look("approval-ended");
         assertThat(browser.page.locator("main").innerText())
-                .contains("Four eyes are on", "rejected", MARKUP);
+                .contains("Two-person approval is on", "rejected", MARKUP);
     }
 
     private void useASecondFactor() throws GeneralSecurityException {
@@ -273,7 +273,7 @@ class ConsoleStatesIT extends ConsoleFixture {
             provider.email = "eve@acme.example";
             browser.press("Continue with");
             browser.press("It is me");
-            browser.await(browser.page.getByText("no user here"));
+            browser.await(browser.page.getByText("not a user here"));
             browser.look("sso-stranger");
             provider.email = "cleo@acme.example";
             browser.press("Continue with");
@@ -284,7 +284,7 @@ class ConsoleStatesIT extends ConsoleFixture {
         }
         signOut();
         browser.press("Continue with");
-        browser.await(browser.page.getByText("it is not reached"));
+        browser.await(browser.page.getByText("it is unreachable"));
         browser.look("sso-down");
         signIn("ada", PASSWORD);
         walk("people", List.of("/access"));

@@ -45,7 +45,7 @@ class DedupDomainIT {
             cluster.processes.kill(List.of("agent-crit-dr"));
             cluster.says(0, "key", "add", "payroll", "--passphrase-file", passphrase);
             assertThat(cluster.says(0, "client", "set", CRIT, "--domain-key", "payroll"))
-                    .contains("main-key -> payroll", "sent whole");
+                    .contains("main-key -> payroll", "sent in full");
             assertThat(sent(CRIT)).isGreaterThan(WHOLE);
             assertThat(sent(CRIT)).isLessThan(WHOLE / 10);
             UUID moved = cluster.backup();
@@ -59,7 +59,7 @@ class DedupDomainIT {
                             .out()
                             .replace("  twin:\n", "  twin:\n    domainKey: payroll\n"));
             assertThat(cluster.says(0, "apply", "-f", file.toString()))
-                    .contains("twin is sent whole");
+                    .contains("twin is sent in full");
             assertThat(sent("twin")).isLessThan(WHOLE / 10);
             cluster.says(0, "client", "set", "twin", "--private", "--passphrase-file", passphrase);
             assertThat(sent("twin")).isGreaterThan(WHOLE);

@@ -238,8 +238,8 @@ class DevicesIT {
 
         cluster.says(0, "client", "set", "thermostat-8", "--tag", NORTH);
         assertThat(cluster.says(6, with(passphrase, seen("model-north"), seen("model-south"))))
-                .contains("1 RESTORED, 1 FAILED", "and the record has");
-        assertThat(cluster.says(1, "backup", "thermostat-8")).contains("and the record has");
+                .contains("1 RESTORED, 1 FAILED", "' is configured");
+        assertThat(cluster.says(1, "backup", "thermostat-8")).contains("' is configured");
         assertThat(cluster.holdfast.status().alarms())
                 .anyMatch(alarm -> alarm.subject().equals("client thermostat-8"));
         cluster.says(0, "client", "set", "thermostat-8", "--tag", "");

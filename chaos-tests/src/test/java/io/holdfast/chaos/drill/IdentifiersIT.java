@@ -287,7 +287,7 @@ class IdentifiersIT {
                                         "--target",
                                         "postgres://shop")
                                 .err())
-                .contains("no backup of that method");
+                .contains("not a backup of that method");
         assertThat(cluster.says(0, "restore", "crit:mariadb://shop", "--target", dir + "/dump"))
                 .contains("only the dump's files of mariadb://shop");
         assertThat(dir.resolve("dump/dump.sql")).content().contains("INSERT INTO `t` VALUES (1)");
@@ -332,7 +332,7 @@ class IdentifiersIT {
                 .contains("postgres://orders has failed", "no database orders");
         assertThat(cluster.says(0, "pieces")).contains("postgres://orders (incomplete)");
         CliDriver.Result restored = cluster.holdfast.say("restore", "crit:postgres://orders");
-        assertThat(restored.err()).contains("piece " + good, "passed over");
+        assertThat(restored.err()).contains("id " + good, "skipped");
         assertThat(pg("orders", "SELECT count(*) FROM t")).isEqualTo("10000");
     }
 

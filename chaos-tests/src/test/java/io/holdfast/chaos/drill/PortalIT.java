@@ -95,9 +95,9 @@ class PortalIT extends PortalFixture {
         browser.open(link);
         browser.look("portal-first-password");
         browser.type("New password", PASSWORD);
-        browser.type("Once more", PASSWORD);
+        browser.type("Repeat password", PASSWORD);
         browser.press("Set it");
-        browser.await("No system is yours yet");
+        browser.await("No systems are assigned to you yet");
         browser.look("portal-empty");
 
         holdfast(0, "client set crit --owner finance");
@@ -129,7 +129,7 @@ class PortalIT extends PortalFixture {
         Path other = Files.writeString(cluster.source.resolve("d1/file 1"), "newer");
         browser.press("Restore");
         browser.field("payroll").check();
-        browser.field("Where it was, over").check();
+        browser.field("Original location, overwriting").check();
         browser.look("portal-browse");
         browser.press("Continue");
         browser.await("This would overwrite 1 file");
@@ -290,7 +290,7 @@ class PortalIT extends PortalFixture {
                                             .replaceAll("\"millis\":\\d+", "\"millis\":0"),
                                     OwnerApi.Judgement.class);
             assertThatThrownBy(() -> ada.judge(faster))
-                    .hasMessageContaining("not what the record says");
+                    .hasMessageContaining("not match the recorded result");
             tryAdasPagesAs(eves, node.within(eves).as(PortalApi.class).self().csrf(), test.job());
         }
     }
@@ -323,7 +323,9 @@ class PortalIT extends PortalFixture {
             assertThat(send(to, "x=y", fields).headers())
                     .as(to)
                     .containsEntry("location", "/login");
-            assertThat(send(to, cookie, fields).text()).as(to).contains("of another session");
+            assertThat(send(to, cookie, fields).text())
+                    .as(to)
+                    .contains("belongs to another session");
             assertThat(send(to, cookie, fields.replaceAll("csrf=[^&]*", "csrf=" + csrf)).status())
                     .as(to)
                     .isEqualTo(404);

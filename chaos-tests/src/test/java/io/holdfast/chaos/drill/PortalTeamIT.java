@@ -131,7 +131,7 @@ class PortalTeamIT extends PortalFixture {
         browser.type("Send messages to", hooks + "ada");
         browser.field("Language of dates").selectOption("JAPANESE");
         browser.press("Save");
-        browser.await("You are told when something fails");
+        browser.await("You are notified when something fails");
         browser.look("portal-settings");
         awaitLetter("messages about your systems come here");
         browser.open("/report");
@@ -195,7 +195,7 @@ class PortalTeamIT extends PortalFixture {
         browser.type("Your message", "Since Monday " + ConsoleFixture.MARKUP);
         browser.press("Send");
         assertThat(holdfast(5, "status"))
-                .contains("waits for an answer", "holdfast owner messages crit");
+                .contains("has been waiting for an answer", "holdfast owner messages crit");
         assertThat(
                         cluster.says(
                                 0,

@@ -113,7 +113,7 @@ class PushIT {
         await("method push db1", "db1 at local: agent 9.1 did not start");
         says(0, "backup db1");
         assertThat(newestRow()).containsEntry("agent", "9.0");
-        assertThat(says(0, "method list")).contains("agent: agents that are behind");
+        assertThat(says(0, "method list")).contains("agent: agents outdated");
         assertThat(says(0, "method rollback agent")).contains("9.0 for all");
         assertThat(says(0, "method push db1")).contains("agent has 9.0").doesNotContain("Pushed");
         says(0, "method remove agent --yes");

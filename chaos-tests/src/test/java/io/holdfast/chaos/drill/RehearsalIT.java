@@ -399,7 +399,7 @@ class RehearsalIT {
             assertThat(one.isDone()).as("the first one was over already").isFalse();
             assertThat(second.exit()).as(second.err()).isEqualTo(REFUSED);
             assertThat(second.err())
-                    .contains("Refused a rehearsal at node d1", "another rehearsal is under way");
+                    .contains("Refused a rehearsal at node d1", "another rehearsal is in progress");
             assertPassed(one.get());
         }
         assertThat(holdfast.rehearsals()).hasSize(before + 1);

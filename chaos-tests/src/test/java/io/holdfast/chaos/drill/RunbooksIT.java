@@ -178,7 +178,7 @@ class RunbooksIT {
 
         assertThat(as("thief", "pieces").exit()).isNotZero();
         assertThat(as("laptop", "export").out()).isEqualTo(settings);
-        assertThat(cluster.says(0, "undelete")).contains("Nothing is about to end");
+        assertThat(cluster.says(0, "undelete")).contains("Nothing is pending deletion");
         assertThat(cluster.says(0, "invitation", "list")).doesNotContain("open");
     }
 

@@ -137,7 +137,7 @@ class SixNodesIT {
         assertThat(refused.exit()).as(refused.err()).isEqualTo(3);
         assertThat(refused.err())
                 .contains("needs the logs of 2 members of site dr")
-                .contains("those that promised (d1, d2) only d1 can give its log")
+                .contains("those that voted (d1, d2) only d1 can give its log")
                 .contains("could be missing");
         assertThat(fixture.statusOf("d1").role()).isEqualTo("STANDBY");
 
@@ -149,7 +149,7 @@ class SixNodesIT {
         CliDriver local = fixture.holdfast.asking("l1", "l2", "l3");
         Result mustForce = local.say("failover", "--site", "local", "--yes");
         assertThat(mustForce.exit()).as(mustForce.err()).isEqualTo(3);
-        assertThat(mustForce.err()).contains("This site is FENCED below epoch");
+        assertThat(mustForce.err()).contains("This site is FENCED and behind failover");
         Result taken = local.say("failover", "--site", "local", "--yes", "--force");
         assertThat(taken.exit()).as(taken.err()).isZero();
         fixture.awaitStatus(

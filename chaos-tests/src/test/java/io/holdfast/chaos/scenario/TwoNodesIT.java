@@ -449,7 +449,7 @@ class TwoNodesIT {
         assertThat(moved.steps())
                 .filteredOn(s -> s.name().equals("checkpoint"))
                 .extracting(StepView::detail)
-                .containsExactly("1 backup will go on");
+                .containsExactly("1 backup will continue");
         fixture.backend.heal();
         JobView stopped =
                 fixture.await(
@@ -541,8 +541,8 @@ class TwoNodesIT {
         }
         assertThat(said.exit()).as(said.out() + said.err()).isEqualTo(3);
         assertThat(said.err())
-                .contains("did not draw level within 3 s")
-                .contains("epoch " + epoch + " goes on");
+                .contains("did not catch up within 3 s")
+                .contains("epoch " + epoch + " continues");
         StatusView after = local.status();
         assertThat(after.role()).isEqualTo("ACTIVE");
         assertThat(after.epoch()).isEqualTo(epoch);

@@ -116,13 +116,13 @@ final class AccountSupport {
         if (!name.matches("[a-z0-9][a-z0-9._@-]{0,99}")) {
             throw new CliException(
                     ExitCode.USAGE,
-                    "'" + name + "' will not do as a name.",
-                    "Use up to 100 small letters, digits and . _ @ -");
+                    "'" + name + "' is not a valid name.",
+                    "Use up to 100 lower-case letters, digits and . _ @ -");
         }
         if (!called(name).isEmpty() || OperatorCommand.recorded(cluster, name).isPresent()) {
             throw new CliException(
                     ExitCode.FAILED,
-                    "An operator, a user or a token is called " + name + " already.",
+                    "An operator, user or token named " + name + " already exists.",
                     "Choose another name. For a lost password: holdfast user set NAME --reset");
         }
     }
@@ -184,12 +184,12 @@ final class AccountSupport {
         } catch (GeneralSecurityException e) {
             throw new CliException(
                     ExitCode.REFUSED,
-                    "This issuer has not given "
+                    "This issuer did not issue "
                             + account.name()
-                            + " the certificate that the record shows: "
+                            + " the certificate listed in the cluster state: "
                             + e.getMessage()
                             + ".",
-                    "The node that answered may be in wrong hands. See: holdfast node revoke --help");
+                    "The node that answered may be compromised. See: holdfast node revoke --help");
         }
     }
 
@@ -276,7 +276,7 @@ final class AccountSupport {
                         e.kind(),
                         "User "
                                 + old.name()
-                                + " is changed, but the old certificate may still count: "
+                                + " is changed, but the old certificate may still be valid: "
                                 + e.getMessage(),
                         "Repeat this command.",
                         null,
@@ -292,7 +292,7 @@ final class AccountSupport {
         if (account.name().equals(cluster.context().operator())) {
             throw new CliException(
                     ExitCode.REFUSED,
-                    "You are " + account.name() + ", and nobody removes the own account.",
+                    "You are " + account.name() + ", and cannot remove your own account.",
                     "Ask another administrator.");
         }
         if (!UserAccount.REVOKED.equals(account.problem())) {

@@ -12,13 +12,12 @@ import picocli.CommandLine.Parameters;
 @Command(
         name = "ack-policy",
         description = {
-            "What becomes of a write that the other site does not acknowledge; without an argument,"
-                    + " show it.",
-            "availability: it is done, and says UNPROTECTED. protection: it is refused, and so are"
-                    + " backups whose policy needs the other site; a write that was under way"
-                    + " ends with an unknown outcome.",
-            "Holds for the whole cluster. What deals with the loss of a site is never refused; after"
-                    + " a failover protection waits until both sites are level again."
+            "Show or set what happens to a write that the other site does not acknowledge.",
+            "availability: it succeeds, marked UNPROTECTED. protection: it"
+                    + " is refused, and so are backups whose policy needs the other"
+                    + " site; a write that was in progress ends with an unknown outcome.",
+            "Applies to the whole cluster. Commands that handle a site loss are never refused;"
+                    + " after a failover, protection is suspended until both sites are in sync again."
         },
         footer = {
             "",
@@ -36,10 +35,10 @@ final class AckPolicyCommand extends ApiCommand {
             index = "0",
             arity = "0..1",
             paramLabel = "availability|protection",
-            description = "The policy from now on.")
+            description = "The new policy.")
     private @Nullable Policy policy;
 
-    @Option(names = "--reason", paramLabel = "TEXT", description = "Why, for the audit.")
+    @Option(names = "--reason", paramLabel = "TEXT", description = "Reason, for the audit log.")
     private String reason = "";
 
     @Override

@@ -12,7 +12,7 @@ import picocli.CommandLine.Option;
 /** Runs a media agent. */
 @Command(
         name = "agent",
-        description = "Run a client's media agent until it is told to stop (SIGTERM).",
+        description = "Run a client's media agent until it is stopped (SIGTERM).",
         footer = {
             "",
             "Example: holdfast agent --config /srv/holdfast/agents/crit-local/agent.json"

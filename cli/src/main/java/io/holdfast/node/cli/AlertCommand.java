@@ -43,7 +43,7 @@ final class AlertCommand {
     /** Lists them. */
     @Command(
             name = "list",
-            description = "List the alerts. One that cannot be sent stands in 'status'.",
+            description = "List the alerts. Delivery failures appear in 'status'.",
             footer = {"", "Example: holdfast alert list"})
     static final class Listing extends ApiCommand {
         @Override
@@ -71,7 +71,7 @@ final class AlertCommand {
             output.result(
                     all,
                     table.isEmpty()
-                            ? "None yet: nobody is told. See: holdfast alert add --help"
+                            ? "No alerts yet: nobody is notified. See: holdfast alert add --help"
                             : table.toString());
             return ExitCode.DONE;
         }
@@ -81,7 +81,7 @@ final class AlertCommand {
     @Command(
             name = "test",
             description =
-                    "Have every node send a test: each may be the one that is left to tell. Ends with 1 when one cannot.",
+                    "Send a test alert from every node, since any may be the last one running. Exit code 1 if one fails.",
             footer = {"", "Example: holdfast alert test ops"})
     static final class SendTest extends ApiCommand {
         @Parameters(arity = "0..1", paramLabel = "NAME", description = "The alert. Default: all.")
@@ -96,7 +96,7 @@ final class AlertCommand {
             if (names.isEmpty()) {
                 throw new CliException(
                         ExitCode.FAILED,
-                        "There is no alert: nobody is told.",
+                        "No alert is configured: nobody is notified.",
                         "See: holdfast alert add --help");
             }
             List<AlertApi.AlertTried> tried = new ArrayList<>();
@@ -126,7 +126,7 @@ final class AlertCommand {
                 AlertSecret.isMissing(alert.toResource())
                         ? "Alert "
                                 + alert.name()
-                                + " tells nobody until it has its password or URL: "
+                                + " cannot be sent until it has its password or URL: "
                                 + AlertSecret.advice(alert.name())
                         : "Try it: holdfast alert test " + alert.name());
     }
@@ -137,7 +137,7 @@ final class AlertCommand {
                 names = "--secret-file",
                 paramLabel = "FILE",
                 description =
-                        "Has the password of the mail's user, or the URL of the webhook; may be /dev/stdin. Without, it is asked for.")
+                        "First line: the mail password or the webhook URL; may be /dev/stdin. Default: ask.")
         private @Nullable Path file;
 
         boolean isGiven() {
@@ -157,15 +157,15 @@ final class AlertCommand {
                             output.note(
                                     "No client has the owner '"
                                             + owner
-                                            + "' yet: until one has, this alert tells nothing."));
+                                            + "' yet: until one has, this alert sends nothing."));
             if (!isGiven() && !AlertSecret.isMissing(resource)) {
                 return change;
             }
             if (!alert.needsSecret()) {
                 throw new CliException(
                         ExitCode.USAGE,
-                        "Alert " + alert.name() + " has no use for a secret; nothing was changed.",
-                        "A password goes with --user.");
+                        "Alert " + alert.name() + " takes no secret; nothing was changed.",
+                        "A password requires --user.");
             }
             Resource sealed =
                     AlertSecret.seal(
@@ -212,7 +212,7 @@ final class AlertCommand {
                 // Not by its name: that may be the secret itself.
                 throw new CliException(
                         ExitCode.USAGE,
-                        "--secret-file names no file that you can read.",
+                        "The file given with --secret-file cannot be read.",
                         "Write the " + what + " into one.");
             }
             try (InputStream in = Files.newInputStream(file)) {
@@ -233,7 +233,7 @@ final class AlertCommand {
                     output.note(
                             "Node "
                                     + view.holder()
-                                    + " does not answer, and gets no secret. When it is back: "
+                                    + " does not answer and did not get the secret. When it is back: "
                                     + AlertSecret.advice(alert));
                     continue;
                 }
@@ -244,7 +244,7 @@ final class AlertCommand {
                             chain.getFirst().getPublicKey());
                 } catch (CertificateException e) {
                     throw new IOException(
-                            "No secret is sealed for the certificate of node "
+                            "No secret is encrypted for the certificate of node "
                                     + view.holder()
                                     + ": "
                                     + e.getMessage(),

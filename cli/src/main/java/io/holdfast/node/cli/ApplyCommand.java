@@ -30,12 +30,12 @@ import picocli.CommandLine.Option;
 @Command(
         name = "apply",
         description = {
-            "Make the resource DB as a file of 'export' says. First it is shown what changes, and"
-                    + " what would be lost by it.",
-            "What stands in the record alone stays, unless --prune is given. A new client's agents"
-                    + " get their keys and certificates.",
-            "Interrupted, repeat it: what is done stays done. The client that was being added then may"
-                    + " lack its certificates: holdfast client enrol NAME gives it new ones."
+            "Apply a configuration file in the format of 'export'."
+                    + " Shows the changes, and any loss they cause, first.",
+            "Resources missing from the file are kept unless --prune is"
+                    + " given. A new client's agents get their keys and certificates.",
+            "Safe to repeat after an interruption. The client that was being added"
+                    + " may lack its certificates: holdfast client enrol NAME gives it new ones."
         },
         footer = {
             "",
@@ -52,20 +52,19 @@ final class ApplyCommand extends ApiCommand {
             description = "The file; - is standard input.")
     private Path file = Path.of("-");
 
-    @Option(names = "--dry-run", description = "Show it, and change nothing.")
+    @Option(names = "--dry-run", description = "Show the changes without applying them.")
     private boolean dryRun;
 
     @Option(
             names = "--prune",
             description =
-                    "Remove what is in the record alone, of the types that the file has a section"
-                            + " for.")
+                    "Remove resources missing from the file, for the types that it has a section for.")
     private boolean prune;
 
     @Option(
             names = "--cluster-dir",
             paramLabel = "DIR",
-            description = "Where new agents' folders are made. Default: as the context says.")
+            description = "Where new agents' folders are made. Default: from the context.")
     private @Nullable Path clusterDir;
 
     @Option(
@@ -77,7 +76,7 @@ final class ApplyCommand extends ApiCommand {
 
     @Option(
             names = "--invite",
-            description = "Print lines to paste for new clients, in the place of folders.")
+            description = "Print join commands for new clients instead of writing folders.")
     private boolean invite;
 
     @Mixin private ConfirmationOptions confirmation = new ConfirmationOptions();
@@ -104,7 +103,7 @@ final class ApplyCommand extends ApiCommand {
         if (plan.isEmpty()) {
             output.result(
                     new Shown(List.of(), plan.others(), none()),
-                    "Nothing to change: the record is as " + name + " says.\n" + others(plan));
+                    "Nothing to change: the configuration matches " + name + ".\n" + others(plan));
             return ExitCode.DONE;
         }
         ImpactPreview costs = ImpactPreview.of(cluster, plan.request());
@@ -115,7 +114,7 @@ final class ApplyCommand extends ApiCommand {
                     new Shown(plan.changes(), plan.others(), costs.forecast()),
                     shown
                             + costs.text()
-                            + (refused ? "The record would refuse:\n" + costs.refusals() : "")
+                            + (refused ? "The cluster would refuse:\n" + costs.refusals() : "")
                             + sums(plan, "Would be: ")
                             + " Nothing was changed.");
             return refused ? ExitCode.REFUSED : ExitCode.DONE;
@@ -212,7 +211,7 @@ final class ApplyCommand extends ApiCommand {
                                 new CliException(
                                         ExitCode.FAILED,
                                         "There is no domain key " + wanted + ".",
-                                        "Name one that there is in the client's domainKey."));
+                                        "Use an existing key as the client's domainKey."));
         ResourceView added = ResourceView.of(client, 0);
         ClientKeys first = AgentEnroller.firstKeys(cluster, client, key, passphraseFile);
         if (!invite) {
@@ -249,7 +248,7 @@ final class ApplyCommand extends ApiCommand {
                 && change.verb() == Verb.CHANGE
                 && change.fields().stream().anyMatch(f -> f.key().equals("address"))) {
             return List.of(
-                    "A new database there is filled from DR's. Without DR it gets only what the record remembers; for the rest: holdfast catalog rebuild --help");
+                    "A new database there is filled from DR's. Without DR it gets only the backups still in the cluster state; for the rest: holdfast catalog rebuild --help");
         }
         if (change.kind() != ResourceKind.CLIENT || change.verb() != Verb.CHANGE) {
             return List.of();
@@ -262,7 +261,7 @@ final class ApplyCommand extends ApiCommand {
                 lines.add(
                         "The new backups of "
                                 + name
-                                + " are listed there. Those that it has stay in their catalog until they expire, and can be restored as before.");
+                                + " are listed there. Existing ones stay in their catalog until they expire, and can be restored as before.");
             } else if (atDr && field.after().isEmpty()) {
                 lines.add("Client " + name + " has no DR address: in DR mode it is SUSPENDED.");
             } else if (atDr && field.before().isEmpty()) {
@@ -274,12 +273,12 @@ final class ApplyCommand extends ApiCommand {
                                 + " --site dr");
             } else if (atDr || field.key().equals("address")) {
                 lines.add(
-                        "Let the agent of "
+                        "Configure the agent of "
                                 + name
                                 + (atDr ? " at DR" : "")
-                                + " listen at "
+                                + " to listen at "
                                 + field.after()
-                                + ": \"listen\" in its agent.json. Then start it again.");
+                                + " (\"listen\" in its agent.json), then restart it.");
             }
         }
         return lines;
@@ -330,7 +329,7 @@ final class ApplyCommand extends ApiCommand {
         if (plan.others().isEmpty()) {
             return "";
         }
-        return "In the record alone, and left as they are: "
+        return "Not in the file, left unchanged: "
                 + plan.others().stream().limit(12).collect(Collectors.joining(", "))
                 + (plan.others().size() > 12
                         ? " and " + CliFormat.count(plan.others().size() - 12) + " more"

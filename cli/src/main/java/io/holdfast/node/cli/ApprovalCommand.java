@@ -17,7 +17,7 @@ import picocli.CommandLine.Parameters;
 /** Four eyes: what waits for a second person. */
 @Command(
         name = "approval",
-        description = "Four eyes: what destroys data or protection waits for a second person.",
+        description = "Two-person approval for changes that destroy data or weaken protection.",
         subcommands = {
             ApprovalCommand.Listing.class,
             ApprovalCommand.Show.class,
@@ -53,7 +53,7 @@ final class ApprovalCommand {
         return text
                 + "It has "
                 + request.signed().size()
-                + " of 2 signatures, and lapses at "
+                + " of 2 signatures, and expires at "
                 + CliFormat.time(request.until())
                 + ".\n";
     }
@@ -61,7 +61,9 @@ final class ApprovalCommand {
     private static String withNext(Request request) {
         return text(request)
                 + (request.state() == ApprovalApi.State.WAITING
-                        ? (request.hindrance() == null ? "You can sign" : "Another person signs")
+                        ? (request.hindrance() == null
+                                        ? "You can sign"
+                                        : "Another approver must sign")
                                 + ": holdfast approval approve "
                                 + request.id()
                                 + "\n"
@@ -110,14 +112,14 @@ final class ApprovalCommand {
         @Option(
                 names = "--reason",
                 paramLabel = "TEXT",
-                description = "Why, for the others and the audit.")
+                description = "Reason, shown to approvers and in the audit log.")
         String reason = "";
     }
 
     /** Lists requests. */
     @Command(
             name = "list",
-            description = "Say whether four eyes are on and who counts, and list the requests.",
+            description = "Show whether approval is required, the approvers and the requests.",
             footer = {"", "Example: holdfast approval list --json"})
     static final class Listing extends ApiCommand {
         @Override
@@ -135,9 +137,9 @@ final class ApprovalCommand {
             output.result(
                     all,
                     (all.on()
-                                    ? "Four eyes are on. Two of these must agree: "
+                                    ? "Two-person approval is on. Approvers: "
                                             + String.join(", ", all.people())
-                                    : "Four eyes are off. To ask for them: holdfast approval on")
+                                    : "Two-person approval is off. To enable it: holdfast approval on")
                             + "\n"
                             + (table.isEmpty() ? "No requests.\n" : table));
             return ExitCode.DONE;
@@ -161,8 +163,7 @@ final class ApprovalCommand {
     /** Says yes. */
     @Command(
             name = "approve",
-            description =
-                    "Sign for a request. With the second signature it is carried out at once.",
+            description = "Approve a request. It runs as soon as it has two signatures.",
             footer = {"", "Example: holdfast approval approve 5e6f7a8b"})
     static final class Approve extends OfOne {
         @Mixin private ConfirmationOptions confirmation = new ConfirmationOptions();
@@ -183,13 +184,13 @@ final class ApprovalCommand {
     /** Says no. */
     @Command(
             name = "reject",
-            description = "End a request, or take your own back. One no is enough.",
+            description = "Reject a request, or withdraw your own. One rejection is enough.",
             footer = {"", "Example: holdfast approval reject 5e6f7a8b --reason 'still needed'"})
     static final class Reject extends OfOne {
         @Option(
                 names = "--reason",
                 paramLabel = "TEXT",
-                description = "Why, for the others and the audit.")
+                description = "Reason, shown to approvers and in the audit log.")
         private String reason = "";
 
         @Override
@@ -203,7 +204,7 @@ final class ApprovalCommand {
     @Command(
             name = "on",
             description =
-                    "Ask for four eyes. You and the person who approves this are the first two who count.",
+                    "Enable two-person approval. You and whoever approves this become the first approvers.",
             footer = {"", "Example: holdfast approval on"})
     static final class On extends RequestCommand {
         @Override
@@ -218,7 +219,7 @@ final class ApprovalCommand {
     /** Asks to switch off. */
     @Command(
             name = "off",
-            description = "Ask to do without four eyes. That needs two people, too.",
+            description = "Disable two-person approval. This needs two approvers, too.",
             footer = {"", "Example: holdfast approval off --reason 'one administrator is left'"})
     static final class Off extends RequestCommand {
         @Override
@@ -233,7 +234,7 @@ final class ApprovalCommand {
     /** Asks to be on the list. */
     @Command(
             name = "join",
-            description = "Ask to be among those who count. Two of them have to approve it.",
+            description = "Ask to become an approver. Two approvers must agree.",
             footer = {"", "Example: holdfast approval join --reason 'new in the team'"})
     static final class Join extends RequestCommand {
         @Override

@@ -43,13 +43,12 @@ final class AuditCommand {
     /** Lists entries. */
     @Command(
             name = "list",
-            description =
-                    "List the newest entries, and what the asked node has noted that waits to enter.",
+            description = "List the newest entries, including those still queued on the node.",
             footer = {"", "Example: holdfast audit list --who ada --result refused --since 7d"})
     static final class Listing extends ApiCommand {
         private static final int MOST = 20_000;
 
-        @Option(names = "--who", paramLabel = "NAME", description = "Only of this person.")
+        @Option(names = "--who", paramLabel = "NAME", description = "Only this user's entries.")
         private @Nullable String who;
 
         @Option(
@@ -68,7 +67,7 @@ final class AuditCommand {
                 names = "--since",
                 paramLabel = "TIME",
                 description =
-                        "Only from then on: yesterday, 2026-12-19, '2026-12-19 14:30', 3h, 2d.")
+                        "Only since this time: yesterday, 2026-12-19, '2026-12-19 14:30', 3h, 2d.")
         private @Nullable String since;
 
         @Option(
@@ -80,7 +79,7 @@ final class AuditCommand {
         @Option(
                 names = "--limit",
                 paramLabel = "N",
-                description = "The newest so many. Default: 50.")
+                description = "Maximum number of entries. Default: 50.")
         private int limit = 50;
 
         @Override
@@ -109,13 +108,11 @@ final class AuditCommand {
             output.result(
                     page,
                     all.isEmpty()
-                            ? "No entry fits; the log has " + CliFormat.count(page.size()) + "."
+                            ? "No entry matches; the log has " + CliFormat.count(page.size()) + "."
                             : table.toString());
             if (!page.noted().isEmpty()) {
                 output.note(
-                        "What has no number is kept by node "
-                                + page.node()
-                                + " alone, and waits to enter.");
+                        "Entries without a number are still queued on node " + page.node() + ".");
             }
             if (page.next() != null) {
                 output.note("For older ones: --before " + page.next());
@@ -168,7 +165,7 @@ final class AuditCommand {
     @Command(
             name = "verify",
             description = {
-                "Prove that no entry was changed, added or taken out: in every node's copy, or in an export.",
+                "Verify that no entry was changed, added or removed, in every node's copy or in an export.",
                 "Keep the head that it prints where the cluster's administrators cannot write. Exit code 1: something is wrong; 6: a node did not answer."
             },
             footer = {
@@ -198,7 +195,7 @@ final class AuditCommand {
             if (head != null && !head.matches("[1-9][0-9]{0,15}:[0-9a-f]{64}")) {
                 throw new CliException(
                         ExitCode.USAGE,
-                        "'" + head + "' is no head.",
+                        "'" + head + "' is not a valid head.",
                         "Expected NUMBER:HASH, as holdfast audit verify prints it.");
             }
             return file == null ? copies(cluster, output) : export(file, cluster, output);
@@ -207,7 +204,7 @@ final class AuditCommand {
         private int copies(ClusterClient cluster, CommandOutput output) {
             List<AuditProof> proofs;
             try (CommandOutput.Progress progress = output.progress()) {
-                progress.show("Each node reads all of its copy ...");
+                progress.show("Verifying each node's copy ...");
                 proofs = cluster.read(AuditApi::verifyAudit);
             }
             Optional<String> rewritten = Optional.ofNullable(head).flatMap(h -> lacks(cluster, h));
@@ -224,7 +221,7 @@ final class AuditCommand {
                             p.answered() ? CliFormat.count(p.size()) : "",
                             !p.answered()
                                     ? "unknown"
-                                    : p.problems().isEmpty() ? "whole" : "NOT WHOLE"));
+                                    : p.problems().isEmpty() ? "whole" : "DAMAGED"));
             boolean damaged =
                     proofs.stream().anyMatch(p -> p.answered() && !p.problems().isEmpty());
             String newest = proofs.getFirst().size() + ":" + proofs.getFirst().head();
@@ -233,10 +230,10 @@ final class AuditCommand {
                     table
                             + "\n"
                             + (problems.isEmpty()
-                                    ? "The audit log is whole."
+                                    ? "The audit log is intact."
                                     : String.join("\n", problems))
                             + (damaged
-                                    ? "\nNodes mend their files from each other, and keep what they found in data/audit/aside. Repeat this in a minute."
+                                    ? "\nNodes repair their files from each other, and keep the damaged ones in data/audit/aside. Repeat this in a minute."
                                     : "")
                             + "\nHead: "
                             + newest);
@@ -271,7 +268,7 @@ final class AuditCommand {
                                                                     + head));
             output.result(
                     new Verdict(flaw.isEmpty(), found.head(), List.of(), flaw.stream().toList()),
-                    flaw.map(why -> "The export is NOT WHOLE: " + why)
+                    flaw.map(why -> "The export is NOT INTACT: " + why)
                             .orElse(
                                     "The export has entries "
                                             + found.first()
@@ -373,11 +370,11 @@ final class AuditCommand {
                                     + AuditEntry.hashOf(line));
             if (node.getValue().waiting() > 0) {
                 output.note(
-                        "Not in it: "
+                        "Not included: "
                                 + node.getValue().waiting()
-                                + " that wait at node "
+                                + " queued on node "
                                 + node.getValue().node()
-                                + " to enter; see: holdfast audit list");
+                                + "; see: holdfast audit list");
             }
             return ExitCode.DONE;
         }
@@ -387,7 +384,7 @@ final class AuditCommand {
                 throw new CliException(
                         ExitCode.FAILED,
                         "The export is not complete: it could not be written.",
-                        "Make room, or take less with --from and --to.");
+                        "Free up space, or export less with --from and --to.");
             }
         }
     }

@@ -12,9 +12,9 @@ import picocli.CommandLine.Parameters;
 @Command(
         name = "auto-failover",
         description = {
-            "Whether DR takes over by itself when it and the witness have lost the active site.",
-            "Holds for the whole cluster; 'holdfast status' shows it.",
-            "What it waits for besides (auto-failover-requires): 'metadata', the record alone, which",
+            "Set whether DR takes over automatically when it and the witness lose the active site.",
+            "Applies to the whole cluster; 'holdfast status' shows it.",
+            "Additional condition (auto-failover-requires): 'metadata', only the cluster state, which",
             "DR always has; or 'protected-backups': replication is in SYNC, and DR has the data of",
             "every completed backup. Then a failover that would leave backups behind is yours to",
             "decide: holdfast failover."
@@ -31,16 +31,16 @@ final class AutoFailoverCommand extends ApiCommand {
         off
     }
 
-    @Parameters(index = "0", paramLabel = "on|off", description = "The position of the switch.")
+    @Parameters(index = "0", paramLabel = "on|off", description = "Turn it on or off.")
     private Position position = Position.on;
 
     @Option(
             names = "--requires",
             paramLabel = "WHAT",
-            description = "metadata or protected-backups; as it is, unless given.")
+            description = "metadata or protected-backups. Default: unchanged.")
     private @Nullable String requires;
 
-    @Option(names = "--reason", paramLabel = "TEXT", description = "Why, for the audit.")
+    @Option(names = "--reason", paramLabel = "TEXT", description = "Reason, for the audit log.")
     private String reason = "";
 
     /** The switch in words. */

@@ -13,10 +13,10 @@ import picocli.CommandLine.Parameters;
 @Command(
         name = "backup",
         description = {
-            "Back up a client now, and wait until it is green: until it has reached the level that"
-                    + " its policy asks for.",
-            "While the other site is away it is not waited for. Exit code 4: complete, and not"
-                    + " green yet; it goes on becoming so. See later: holdfast jobs ID."
+            "Back up a client now. Waits until the backup is green:"
+                    + " it has reached the level that its policy requires.",
+            "Does not wait for an unreachable site. Exit code 4: complete but not"
+                    + " green yet; replication continues. Check later: holdfast jobs ID."
         },
         footer = {
             "",
@@ -36,7 +36,7 @@ final class BackupCommand extends ApiCommand {
     @Option(
             names = "--source",
             paramLabel = "PATH",
-            description = "Another source than the client's: a path, or METHOD://NAME.")
+            description = "Back up this source instead of the client's: a path, or METHOD://NAME.")
     private @Nullable String source;
 
     @Option(
@@ -50,7 +50,7 @@ final class BackupCommand extends ApiCommand {
     @Option(
             names = "--wait-for",
             paramLabel = "LEVEL",
-            description = "local, dr-log or dr-data, whatever the policy says.")
+            description = "local, dr-log or dr-data; overrides the policy.")
     private @Nullable String level;
 
     @Override

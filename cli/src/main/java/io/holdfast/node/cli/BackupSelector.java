@@ -31,8 +31,8 @@ import org.jspecify.annotations.Nullable;
 record BackupSelector(PieceView piece, String path, Optional<PieceView> passedOver) {
     /** What a command's help says of it. */
     static final String HELP =
-            "The id of a backup or of its job, its beginning, ID:/PATH, or CLIENT:/PATH for the newest backup of"
-                    + " that. A database stands for a path: CLIENT:postgres://orders.";
+            "The id of a backup or of its job, an id prefix, ID:/PATH, or CLIENT:/PATH"
+                    + " for the newest backup of that. For a database: CLIENT:postgres://orders.";
 
     private static final Pattern ID_PREFIX = Pattern.compile("(?i)[0-9a-f][0-9a-f-]{3,}");
     private static final int MOST_COUNTED = 5_000;
@@ -79,8 +79,10 @@ record BackupSelector(PieceView piece, String path, Optional<PieceView> passedOv
         if (at != null) {
             throw new CliException(
                     ExitCode.USAGE,
-                    "--at chooses among the backups of a client, and " + text + " is one of them.",
-                    "Leave it out, or name CLIENT:/PATH.");
+                    "--at selects one of a client's backups, but "
+                            + text
+                            + " is already a specific backup.",
+                    "Omit it, or name CLIENT:/PATH.");
         }
         return new BackupSelector(piece, "");
     }
@@ -109,7 +111,7 @@ record BackupSelector(PieceView piece, String path, Optional<PieceView> passedOv
                                         + " is "
                                         + job.state()
                                         + ", and no backup of it is listed.",
-                                "See: holdfast pieces --client " + job.clientName() + "."));
+                                "See: holdfast backups --client " + job.clientName() + "."));
     }
 
     private static Optional<PieceView> ofJobBeginningWith(ClusterClient cluster, String prefix) {
@@ -149,7 +151,7 @@ record BackupSelector(PieceView piece, String path, Optional<PieceView> passedOv
                         .orElseThrow(() ->
                                 new CliException(
                                         ExitCode.USAGE,
-                                        meant + " is not in piece " + piece.piece() + ".",
+                                        meant + " is not in backup " + piece.piece() + ".",
                                         "Name a path in " + piece.dataPiece() + ".")));
     }
 
@@ -176,10 +178,10 @@ record BackupSelector(PieceView piece, String path, Optional<PieceView> passedOv
                     ExitCode.USAGE,
                     CliFormat.count(found.size())
                             + (found.size() == MOST_COUNTED ? " or more" : "")
-                            + " data pieces begin with "
+                            + " backups begin with "
                             + text
                             + ".",
-                    "Type more of it: "
+                    "Use a longer prefix: "
                             + found.stream()
                                     .limit(5)
                                     .map(p -> p.piece() + " of " + p.clientName())
@@ -192,8 +194,8 @@ record BackupSelector(PieceView piece, String path, Optional<PieceView> passedOv
                 .orElseThrow(() ->
                         new CliException(
                                 ExitCode.FAILED,
-                                "There is no data piece " + text + ", and no client of that name.",
-                                "See: holdfast pieces."));
+                                "There is no backup " + text + ", and no client of that name.",
+                                "See: holdfast backups."));
     }
 
     private static BackupSelector newest(
@@ -202,7 +204,7 @@ record BackupSelector(PieceView piece, String path, Optional<PieceView> passedOv
             throw new CliException(
                     ExitCode.USAGE,
                     "'" + path + "' is not a path of client " + name + ".",
-                    "Name it from the root: " + name + ":/" + path + ".");
+                    "Use an absolute path: " + name + ":/" + path + ".");
         }
         List<BackupSelector> all = having(cluster, client, path);
         long[] times = all.stream().mapToLong(c -> c.piece().backupTime().micros()).toArray();
@@ -230,7 +232,7 @@ record BackupSelector(PieceView piece, String path, Optional<PieceView> passedOv
                                                 ? ""
                                                 : " until " + CliFormat.time(Moment.of(until)))
                                         + ".",
-                                "See: holdfast pieces --client " + name + "."));
+                                "See: holdfast backups --client " + name + "."));
     }
 
     /** Those that nobody has expired; {@code all} come newest first. */
@@ -239,7 +241,7 @@ record BackupSelector(PieceView piece, String path, Optional<PieceView> passedOv
             note.accept(
                     "Backup "
                             + all.getFirst().piece().piece()
-                            + " is passed over: somebody has expired it. To take it all the same, name its id.");
+                            + " is skipped: it was expired manually. To use it anyway, give its id.");
         }
         return all.stream().filter(c -> !c.piece().ending()).toList();
     }
@@ -307,8 +309,8 @@ record BackupSelector(PieceView piece, String path, Optional<PieceView> passedOv
             throw new CliException(
                     ExitCode.USAGE,
                     "A path to include is empty.",
-                    "Name one, or leave it out for everything. Is a variable of your script not"
-                            + " set?");
+                    "Give a path, or omit the option to restore"
+                            + " everything. Is a variable in your script unset?");
         }
         String below = name.startsWith("/") ? below(piece.root(), name).orElse(name) : name;
         if (path.isEmpty() || ClientResource.isIn("/" + below, "/" + path)) {
@@ -317,7 +319,7 @@ record BackupSelector(PieceView piece, String path, Optional<PieceView> passedOv
         if (name.startsWith("/")) {
             throw new CliException(
                     ExitCode.USAGE,
-                    name + " is not in what is to be restored.",
+                    name + " is outside the path being restored.",
                     "Name a path in it, or name no path after the client.");
         }
         return path + "/" + name;

@@ -31,7 +31,7 @@ import picocli.CommandLine.Parameters;
 /** One file that makes a machine a client. */
 @Command(
         name = "bootstrap",
-        description = "One file that makes a machine a client: copy it there, and run it.",
+        description = "Build a self-contained agent installer for a client.",
         subcommands = {BootstrapCommand.Build.class},
         footer = {"", "Example: holdfast bootstrap build db1 --source /srv --out db1.run"})
 final class BootstrapCommand {
@@ -55,7 +55,7 @@ final class BootstrapCommand {
             description = {
                 "Write one executable with the agent, its runtime and a one-time token. The machine needs no Java. Methods, and newer agents, arrive by push.",
                 "With --source it adds the client, as 'client add' does. For a client that exists it asks for the passphrase.",
-                "A stand-in at DR gets a file of its own, with '-dr' in its name."
+                "A stand-in (the client's replacement at DR) gets a file of its own, with '-dr' in its name."
             },
             footer = {
                 "",
@@ -142,14 +142,14 @@ final class BootstrapCommand {
                             .orElseThrow(() ->
                                     new CliException(
                                             ExitCode.USAGE,
-                                            "This installation has no packed agent; nothing was done.",
+                                            "This installation has no agent archive; nothing was done.",
                                             "In a checkout, run ops/package, and give: --agent target/package/holdfast-agent-linux-x64.tar.gz"));
             try (InputStream _ = new GZIPInputStream(Files.newInputStream(archive))) {
                 return archive;
             } catch (ZipException | EOFException e) {
                 throw new CliException(
                         ExitCode.USAGE,
-                        archive + " is no packed agent; nothing was done.",
+                        archive + " is not an agent archive; nothing was done.",
                         "Name a file holdfast-agent-linux-x64.tar.gz.");
             }
         }
@@ -164,7 +164,7 @@ final class BootstrapCommand {
                                     new CliException(
                                             ExitCode.FAILED,
                                             "There is no client " + name + ".",
-                                            "To add it, say what is backed up: --source /srv"));
+                                            "To add it, specify what to back up: --source /srv"));
             Resource client = view.toResource();
 
             return new ClientCommand.Keyed(
@@ -195,7 +195,7 @@ final class BootstrapCommand {
         } catch (FileAlreadyExistsException e) {
             throw new CliException(
                     ExitCode.FAILED,
-                    file + " is there already; nothing was done.",
+                    file + " already exists; nothing was done.",
                     "Delete it, or name another with --out.");
         }
     }

@@ -52,16 +52,16 @@ final class BucketCommands {
         @Option(
                 names = "--region",
                 paramLabel = "NAME",
-                description = "Of the bucket. Default: us-east-1.")
+                description = "The bucket's region. Default: us-east-1.")
         private @Nullable String region;
 
         @Option(
                 names = "--credentials",
                 paramLabel = "FILE",
                 description =
-                        "Has the lines aws_access_key_id = ID and aws_secret_access_key = SECRET. It"
-                                + " stays where it is, and the node must be able to read it. Default: the"
-                                + " role of the machine or pod, or a key in the node's own environment.")
+                        "File with the lines aws_access_key_id = ID and aws_secret_access_key ="
+                                + " SECRET. It stays where it is, and the node must be able to read it. Default:"
+                                + " the role of the machine or pod, or a key in the node's own environment.")
         private @Nullable Path credentials;
 
         @Option(
@@ -74,19 +74,19 @@ final class BucketCommands {
                 names = "--tail-seconds",
                 paramLabel = "N",
                 description =
-                        "How long the end of a backup may be on the node's disk alone. Default: 300.")
+                        "Longest time that backup data may wait on the node's disk before upload. Default: 300.")
         private @Nullable Integer tailSeconds;
 
         @Option(
                 names = "--cache-gb",
                 paramLabel = "N",
-                description = "So much of the newest backups stays on the disk, too. Default: 2.")
+                description = "Size of the disk cache for the newest backups. Default: 2.")
         private @Nullable Integer cacheGb;
 
         @Option(
                 names = "--scrub-days",
                 paramLabel = "N",
-                description = "All is read back from the bucket once in so long. Default: 90.")
+                description = "Interval for verifying all data in the bucket. Default: 90.")
         private @Nullable Integer scrubDays;
 
         @Option(names = "--json", description = "Print one JSON value on stdout.")
@@ -142,7 +142,7 @@ final class BucketCommands {
                 throw e; // the command has words for these
             } catch (IOException e) {
                 throw new CliException(
-                        ExitCode.FAILED, e.getMessage() + ".", "Mend that, and run this again.");
+                        ExitCode.FAILED, e.getMessage() + ".", "Fix that, and run this again.");
             }
         }
     }
@@ -151,10 +151,10 @@ final class BucketCommands {
     @Command(
             name = "attach",
             description = {
-                "Let a node keep its backups in a bucket of S3, also those that it has already.",
-                "Run it on the node's machine, and start the node again. It tries the bucket first, and"
-                        + " changes nothing where that fails. Run it again to try the bucket, or to change an"
-                        + " option; the others stay as they are."
+                "Store a node's backups, including existing ones, in an S3 bucket.",
+                "Run it on the node's machine, and restart the node. It tests the"
+                        + " bucket first, and changes nothing if that fails. Run it again to"
+                        + " test the bucket, or to change an option; the others are unchanged."
             },
             footer = {
                 "",
@@ -207,7 +207,7 @@ final class BucketCommands {
                                     changed ? "will keep" : "keeps",
                                     settings.location(),
                                     changed
-                                            ? " from its next start on"
+                                            ? " after its next start"
                                             : ", and this user can write, read, list and delete there",
                                     settings.credentials()
                                             .map(Path::toString)
@@ -217,7 +217,7 @@ final class BucketCommands {
                                             : "The bucket has no object lock: whoever has its key can delete backups, also locked ones.\n",
                                     server.conditionalPuts()
                                             ? ""
-                                            : "The server ignores conditions of a put: never attach two stores to one prefix at the same moment.\n"));
+                                            : "The server ignores conditional writes: never attach two stores to one prefix at the same moment.\n"));
             return ExitCode.DONE;
         }
 
@@ -252,10 +252,10 @@ final class BucketCommands {
     @Command(
             name = "fetch",
             description = {
-                "Make a store's folder anew of its bucket, when the node's disk is lost.",
-                "It fetches indexes and the record, not the backups, and only reads. The folder serves"
-                        + " recover, verify-mbr and catalog rebuild as their --store. A node that starts"
-                        + " with it takes the bucket over. Exit code 6: something is left out, which it names."
+                "Rebuild a store's folder from its bucket after a disk loss.",
+                "It fetches indexes and the cluster state, not the backups, and only reads. The folder"
+                        + " serves recover, verify-mbr and catalog rebuild as their --store. A node that starts"
+                        + " with it takes the bucket over. Exit code 6: some items were skipped and are listed."
             },
             footer = {
                 "",
@@ -275,8 +275,8 @@ final class BucketCommands {
                 names = "--as-of",
                 paramLabel = "TIME",
                 description =
-                        "Leave out what the bucket got later, because a thief had its key: 2d for so"
-                                + " long ago, or '2026-12-19 14:30'.")
+                        "Ignore objects written after this time, e.g. with"
+                                + " a stolen key: 2d (ago), or '2026-12-19 14:30'.")
         private @Nullable String asOf;
 
         @Override
@@ -309,12 +309,12 @@ final class BucketCommands {
                                             .orElse(""),
                                     found.record()
                                             .map(at ->
-                                                    "Its copy of the record is of "
+                                                    "Its copy of the cluster state is from "
                                                             + time(at)
                                                             + ". Start its node; or, where that is lost: holdfast recover --mbr MBR --store "
                                                             + folder)
                                             .orElse(
-                                                    "It has no copy of the record, so it serves only a cluster that still runs.")));
+                                                    "It has no copy of the cluster state, so it serves only a cluster that still runs.")));
             return problems.isEmpty() ? ExitCode.DONE : ExitCode.INCOMPLETE;
         }
 

@@ -33,7 +33,7 @@ final class CatalogCommand {
                 names = "--node",
                 paramLabel = "NODE",
                 description =
-                        "The node of the local site that serves it, in the place of --address. It begins by itself, with an embedded database.")
+                        "The node of the local site that serves it, instead of --address. It starts automatically, with an embedded database.")
         private @Nullable String node;
 
         /** Gives the fields of a catalog the address of the node that was named. */
@@ -46,7 +46,7 @@ final class CatalogCommand {
                 throw new CliException(
                         ExitCode.USAGE,
                         given.containsKey("address")
-                                ? "Both --node and --address say where it is served."
+                                ? "--node and --address cannot be combined."
                                 : "Node " + node + " is of site " + member.site() + ".",
                         "Name one node of the local site; DR has all catalogs in one. See: holdfast node list.");
             }
@@ -145,7 +145,7 @@ final class CatalogCommand {
                                             Collectors.counting()));
             CliFormat.Table table =
                     new CliFormat.Table(
-                            "CATALOG", "NODE", "ADDRESS", ">CLIENTS", ">PIECES", "STATE");
+                            "CATALOG", "NODE", "ADDRESS", ">CLIENTS", ">BACKUPS", "STATE");
             List<Listed> all = new ArrayList<>();
             for (ResourceView view :
                     cluster.read(api -> api.resources(Resource.Type.CATALOG.word()))) {

@@ -30,8 +30,8 @@ import picocli.CommandLine.Spec;
 @Command(
         name = "certificates",
         description = {
-            "List the certificates of the cluster and when they end. Those of agents are renewed by"
-                    + " themselves; of the others 'status' warns a month before."
+            "List the cluster's certificates and when they expire. Agent certificates"
+                    + " renew automatically; for the others, 'status' warns a month ahead."
         },
         subcommands = {CertificatesCommand.Renew.class},
         footer = {"", "Example: holdfast certificates"})
@@ -44,7 +44,7 @@ final class CertificatesCommand extends ApiCommand {
     }
 
     static String remark(CertificateView c) {
-        return (c.endsSoon() ? "ENDS SOON " : "") + (c.problem() == null ? "" : c.problem());
+        return (c.endsSoon() ? "EXPIRES SOON " : "") + (c.problem() == null ? "" : c.problem());
     }
 
     static String show(List<CertificateView> all) {
@@ -68,9 +68,8 @@ final class CertificatesCommand extends ApiCommand {
     @Command(
             name = "renew",
             description =
-                    "Renew the certificates of all nodes, their storages and issuers, all users, and your own,"
-                            + " with the passphrase. Keys stay where they are; nothing is started"
-                            + " again.",
+                    "Renew the certificates of all nodes, their storages and issuers, all users, and"
+                            + " your own, with the passphrase. Keys stay where they are; nothing is restarted.",
             footer = {"", "Example: holdfast certificates renew --passphrase-file passphrase.txt"})
     static final class Renew implements Callable<Integer> {
         @Mixin private CommonOptions options = new CommonOptions();
@@ -81,7 +80,7 @@ final class CertificatesCommand extends ApiCommand {
                 names = "--days",
                 converter = DurationOption.Days.class,
                 paramLabel = "N",
-                description = "For how long. Default: two years.")
+                description = "Validity. Default: two years.")
         private int days = (int) ClusterInit.MEMBER_VALIDITY.toDays();
 
         @Spec private CommandSpec spec = CommandSpec.create();
@@ -99,7 +98,7 @@ final class CertificatesCommand extends ApiCommand {
             Duration life = Duration.ofDays(days);
             TlsMaterial own = TlsMaterial.load(context.identity());
             if (CommandSandbox.isCurrent()) {
-                output.note("Your own certificate belongs to your account, and stays as it is.");
+                output.note("Your own certificate belongs to your account, and is unchanged.");
             } else {
                 own.renew(issuer.renew(own.chain().get(0), life));
             }
@@ -127,12 +126,12 @@ final class CertificatesCommand extends ApiCommand {
                     } catch (CertificateException e) {
                         throw new CliException(
                                 ExitCode.REFUSED,
-                                "No node was renewed. One that calls itself "
+                                "No node was renewed. A node claiming to be "
                                         + certificate.holder()
-                                        + " asks for more than it has: "
+                                        + " requested more privileges than it has: "
                                         + e.getMessage()
                                         + ".",
-                                "It, or the node that answered, is in wrong hands. See: holdfast node revoke --help");
+                                "It, or the node that answered, is compromised. See: holdfast node revoke --help");
                     }
                 }
             }

@@ -74,7 +74,7 @@ final class ClientCommand {
     @Command(
             name = "add",
             description = {
-                "Add a client, and print the line to paste on it: that fetches the agent, enrols and starts it. Without --address, NAME is its host; the usual port is 3456.",
+                "Add a client, and print the join command to run on it, which downloads, enrols and starts the agent. Without --address, NAME is its host; the usual port is 3456.",
                 "With --address HOST:PORT, its agents' folders are written here instead, unless --invite is given."
             },
             footer = {
@@ -93,7 +93,7 @@ final class ClientCommand {
         @Option(
                 names = "--cluster-dir",
                 paramLabel = "DIR",
-                description = "The folder that init made. Default: as the context says.")
+                description = "The folder created by init. Default: from the context.")
         private @Nullable Path clusterDir;
 
         @Option(
@@ -106,7 +106,7 @@ final class ClientCommand {
 
         @Option(
                 names = "--invite",
-                description = "Print lines to paste, also with --address HOST:PORT.")
+                description = "Print join commands, also with --address HOST:PORT.")
         private boolean invite;
 
         @Option(
@@ -120,7 +120,7 @@ final class ClientCommand {
                 paramLabel = "settings",
                 preprocessor = Device.class,
                 description =
-                        "It is a device: its settings and its tag are backed up. Short for --source "
+                        "Back up an appliance's settings and tag. Short for --source "
                                 + ClientResource.SETTINGS
                                 + ".")
         @SuppressWarnings("UnusedVariable") // it is read as --source
@@ -153,14 +153,16 @@ final class ClientCommand {
                 paramLabel = "FILE",
                 help = true,
                 description =
-                        "Add all clients of a CSV file, in the place of NAME. Its first line names the columns: name, and options without their dashes. An option that is given fills the empty cells.")
+                        "Add all clients of a CSV file, instead of NAME. Its first line names the columns: name, and options without their dashes. An option that is given fills the empty cells.")
         private @Nullable Path from;
 
         private int addAll(Path file, ClusterClient cluster, CommandOutput output)
                 throws Exception {
             if (!name.isEmpty()) {
                 throw new CliException(
-                        ExitCode.USAGE, "Both NAME and --from say whom to add.", "Leave one out.");
+                        ExitCode.USAGE,
+                        "NAME and --from cannot be combined.",
+                        "Use only one of them.");
             }
             if (isPrivate) {
                 throw new CliException(
@@ -213,9 +215,7 @@ final class ClientCommand {
             if (!name.matches("[A-Za-z0-9][A-Za-z0-9._-]{0,62}")) {
                 throw new CliException(
                         ExitCode.USAGE,
-                        "'"
-                                + name
-                                + "' cannot be a client's name: its agents' folders are called so.",
+                        "'" + name + "' is not a valid client name: it is used as a folder name.",
                         "Use letters, digits, '.', '_' and '-', at most 63.");
             }
             ClientResource client = client(cluster, spec, name, isPrivate);
@@ -226,8 +226,8 @@ final class ClientCommand {
             if (others.stream().anyMatch(r -> r.name().equals(name))) {
                 throw new CliException(
                         ExitCode.FAILED,
-                        "There is a client " + name + " already.",
-                        "Choose another name. For a new line to paste: holdfast client enrol "
+                        "Client " + name + " already exists.",
+                        "Choose another name. For a new join command: holdfast client enrol "
                                 + name);
             }
             others.forEach(other -> requireOtherAddresses(client, other));
@@ -241,8 +241,8 @@ final class ClientCommand {
                         ExitCode.FAILED,
                         "There is no group " + group + "; client " + name + " was not added.",
                         groups.isEmpty()
-                                ? "There is none yet. A new cluster has its first ones soon after"
-                                        + " its nodes were started; try again in a moment."
+                                ? "No groups yet. A new cluster creates its default"
+                                        + " groups shortly after startup; try again in a moment."
                                 : "Groups: " + String.join(", ", groups) + ".");
             }
             DedupDomainAssigner domains = new DedupDomainAssigner(cluster, passphraseFile);
@@ -287,7 +287,7 @@ final class ClientCommand {
                                 + invited.result().text()
                                 + hint(client)
                                 + (lacksStandIn
-                                        ? "While DR is active it is SUSPENDED, unless it gets a stand-in there: holdfast client enrol "
+                                        ? "While DR is active it is SUSPENDED, unless it gets a stand-in (a replacement machine) there: holdfast client enrol "
                                                 + name
                                                 + " --dr-address HOST\n"
                                         : ""));
@@ -327,9 +327,9 @@ final class ClientCommand {
                     ExitCode.FAILED,
                     "Address "
                             + taken.iterator().next()
-                            + " is that of client "
+                            + " is already used by client "
                             + other.name()
-                            + " already; "
+                            + "; "
                             + added.name()
                             + " was not added.",
                     "Give each agent an address of its own; see: holdfast client list.");
@@ -366,8 +366,8 @@ final class ClientCommand {
     @Command(
             name = "enrol",
             description = {
-                "Print new lines to paste for a client's agents, and give it a new secret: after it was revoked, or a line has expired. The old keys stay good unless it was revoked before.",
-                "With --site or --dr-address: for one agent alone, while the other goes on as it is."
+                "Issue new join commands and a new secret for a client, after a revocation or an expired invitation. The old keys stay valid unless revoked.",
+                "With --site or --dr-address: for one agent only; the other is unaffected."
             },
             footer = {
                 "",
@@ -381,7 +381,7 @@ final class ClientCommand {
         @Option(
                 names = "--cluster-dir",
                 paramLabel = "DIR",
-                description = "Where the folders are made. Default: as the context says.")
+                description = "Where the folders are made. Default: from the context.")
         private @Nullable Path clusterDir;
 
         @Option(
@@ -399,12 +399,13 @@ final class ClientCommand {
         @Option(
                 names = "--dr-address",
                 paramLabel = "HOST[:PORT]",
-                description = "Give it a stand-in at DR, at this address.")
+                description = "Add a stand-in (its replacement at DR) at this address.")
         private @Nullable String drAddress;
 
         @Option(
                 names = "--folder",
-                description = "Write the folders of all its agents here, in the place of lines.")
+                description =
+                        "Write the folders of all its agents here, instead of printing join commands.")
         private boolean folder;
 
         @Mixin private InviteExpiryOption validity = new InviteExpiryOption();
@@ -418,7 +419,7 @@ final class ClientCommand {
             if (folder || one == Site.WITNESS || (one == Site.LOCAL && drAddress != null)) {
                 throw new CliException(
                         ExitCode.USAGE,
-                        "These options do not go together.",
+                        "These options cannot be combined.",
                         "Give one of --site local, --site dr, --dr-address and --folder.");
             }
             if (one == Site.DR && ClientResource.of(client).drAddress().isEmpty()) {
@@ -430,7 +431,7 @@ final class ClientCommand {
             if (isRevoked(cluster, client)) {
                 throw new CliException(
                         ExitCode.REFUSED,
-                        "Client " + client.name() + " was revoked: a thief may know its secret.",
+                        "Client " + client.name() + " was revoked: its secret may be compromised.",
                         "Give all its agents a new one: holdfast client enrol " + client.name());
             }
             return Optional.of(one);
@@ -455,7 +456,7 @@ final class ClientCommand {
                         invited,
                         invited.result().text()
                                 + (invited.result().join().size() > 1
-                                        ? "Paste both: an agent with the old secret cannot read what the other backs up with the new one.\n"
+                                        ? "Run both: an agent with the old secret cannot read what the other backs up with the new one.\n"
                                         : ""));
                 return ExitCode.DONE;
             }
@@ -465,7 +466,7 @@ final class ClientCommand {
                             .with(enrolled.folders().stream().map(Path::toString).toList()),
                     "Client "
                             + client.name()
-                            + " is enrolled anew. "
+                            + " is re-enrolled. "
                             + AgentEnroller.start(enrolled.folders()));
             return ExitCode.DONE;
         }
@@ -501,14 +502,13 @@ final class ClientCommand {
     @Command(
             name = "retire",
             description =
-                    "Back a client up no more. Its backups stay, and can be restored until they"
-                            + " expire.",
+                    "Stop backing up a client. Its backups can be restored until they expire.",
             footer = {"", "Example: holdfast client retire laptop7"})
     static final class Retire extends ApiCommand {
         @Parameters(index = "0", paramLabel = "CLIENT", description = "Its name or id.")
         private String name = "";
 
-        @Option(names = "--undo", description = "Back it up again.")
+        @Option(names = "--undo", description = "Resume its backups.")
         private boolean undo;
 
         @Override
@@ -592,9 +592,7 @@ final class ClientCommand {
     /** Lists clients. */
     @Command(
             name = "list",
-            description =
-                    "List the clients: when each was backed up well last, and when its schedule"
-                            + " does it again.",
+            description = "List the clients with their last good and next scheduled backup.",
             footer = {"", "Example: holdfast client list --json"})
     static final class Listing extends ApiCommand {
         @Override

@@ -101,7 +101,7 @@ final class ClientImport {
                     (rows.size() == 1
                                     ? "Its client is"
                                     : "All " + CliFormat.count(rows.size()) + " clients are")
-                            + " there already; nothing was changed.");
+                            + " already present; nothing was changed.");
             return ExitCode.DONE;
         }
         for (List<ResourceView> some : batches(clients, Requests.MOST_CHANGES / 10)) {
@@ -140,10 +140,10 @@ final class ClientImport {
                                 : ", and "
                                         + CliFormat.count(done.existing().size())
                                         + (done.existing().size() == 1
-                                                ? " that was there is left as it is. "
-                                                : " that were there are left as they are. "))
+                                                ? " that already existed is unchanged. "
+                                                : " that already existed are unchanged. "))
                         + (invites
-                                ? "Each line is a secret, and works once, until "
+                                ? "Each join command is a secret, and works once, until "
                                         + done.join().getFirst().until()
                                         + ".\n"
                                 : "Start each agent on its machine: holdfast agent --config FOLDER/agent.json\n");
@@ -252,11 +252,11 @@ final class ClientImport {
                 } catch (ApiException | IOException | CliException e) {
                     progress.note(
                             added()
-                                    + ". Repeat this for the others. Those of "
+                                    + ". Repeat this for the others. Any from "
                                     + some.getFirst().name()
                                     + " to "
                                     + some.getLast().name()
-                                    + " that it then finds there need: holdfast client enrol NAME");
+                                    + " that are then reported as existing need: holdfast client enrol NAME");
                     if (output.isJson() && !done.added().isEmpty()) {
                         output.result(done, "");
                     }

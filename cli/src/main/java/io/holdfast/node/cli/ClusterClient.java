@@ -81,11 +81,11 @@ final class ClusterClient implements AutoCloseable {
 
     private static final String STANDBY = "STANDBY";
     private static final String HANGS =
-            ": takes connections, and has not answered for "
+            ": accepts connections but has not answered for "
                     + BUSY.toSeconds()
-                    + " s: very busy, or it hangs.";
+                    + " s: overloaded or hung.";
     private static final String NEXT_WHEN_IT_HANGS =
-            "Ask again; look there what it does, and start it anew if it hangs.";
+            "Try again; check that node's log, and restart it if it hangs.";
 
     private OperatorContext context;
     private final TlsMaterial tls;
@@ -120,9 +120,9 @@ final class ClusterClient implements AutoCloseable {
                     ExitCode.REFUSED,
                     "The certificate in "
                             + context.identity()
-                            + " is of role "
+                            + " has role "
                             + tls.identity().role()
-                            + ", which may give no command; nothing was done.",
+                            + ", which cannot run commands; nothing was done.",
                     "Use an operator's context: --context FILE. For a new one: holdfast operator add --help.");
         }
         java.time.Instant end = tls.chain().get(0).getNotAfter().toInstant();
@@ -203,9 +203,9 @@ final class ClusterClient implements AutoCloseable {
                     }
                     notes.accept(
                             names(silent(nodes, seen))
-                                    + ": takes connections, and has not answered for "
+                                    + ": accepts connections but has not answered for "
                                     + USUAL.toSeconds()
-                                    + " s: busy. Waiting (Ctrl-C ends).");
+                                    + " s: busy. Waiting (Ctrl-C to cancel).");
                     deadline = began + BUSY.toNanos();
                     continue;
                 }
@@ -366,9 +366,9 @@ final class ClusterClient implements AutoCloseable {
                     notes.accept(
                             "The active site is "
                                     + e.mode()
-                                    + ": it finds out who leads. Waiting for up to "
+                                    + ": it is electing a leader. Waiting for up to "
                                     + SETTLING.toSeconds()
-                                    + " s (Ctrl-C ends).");
+                                    + " s (Ctrl-C to cancel).");
                 }
             }
             try {
@@ -480,14 +480,13 @@ final class ClusterClient implements AutoCloseable {
                     "No node of cluster "
                             + context.name()
                             + (distrusted
-                                    ? " lets operator " + context.operator() + " in ("
+                                    ? " accepts operator " + context.operator() + " ("
                                     : " answers (")
                             + names(nodes)
                             + "). "
                             + best.getMessage(),
                     distrusted
-                            ? "If that operator was revoked, another one makes new keys: holdfast"
-                                    + " operator add "
+                            ? "If that operator was revoked, another one can issue new keys: holdfast operator add "
                                     + context.operator()
                                     + "; or name another --context."
                             : "Start one: "

@@ -114,7 +114,7 @@ public final class CommandInvocation {
         if (!missing().isEmpty()) {
             throw new ApiException(
                     ApiException.Kind.USAGE,
-                    "This is needed: "
+                    "Required: "
                             + missing().stream()
                                     .map(FormField::label)
                                     .collect(Collectors.joining(", "))

@@ -132,7 +132,7 @@ public final class CommandSandbox implements AutoCloseable {
                         .equals("holdfast " + invocation.offer().words())) {
             throw new CommandLine.ParameterException(
                     parsed.commandSpec().commandLine(),
-                    "A value does not fit its field; nothing was done.");
+                    "A value is not valid for its field; nothing was done.");
         }
     }
 

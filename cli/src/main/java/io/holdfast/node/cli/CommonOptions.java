@@ -15,13 +15,11 @@ final class CommonOptions {
             names = "--context",
             paramLabel = "FILE",
             description =
-                    "The operator's context (default: $HOLDFAST_CONTEXT, then"
-                            + " ~/.config/holdfast/context.json).")
+                    "The operator's connection file (default:"
+                            + " $HOLDFAST_CONTEXT, then ~/.config/holdfast/context.json).")
     private @Nullable Path context;
 
-    @Option(
-            names = "--json",
-            description = "Print one JSON value on stdout and nothing else there.")
+    @Option(names = "--json", description = "Print only one JSON value on stdout.")
     private boolean json;
 
     boolean json() {
@@ -69,9 +67,9 @@ final class CommonOptions {
                     (context == null && !FileAccessCheck.isRoot()
                                     ? "If root has one, as after init, try with sudo. "
                                     : "")
-                            + "Name the one that init wrote: --context DIR/operator/context.json. On another machine,"
-                            + " 'holdfast operator add NAME' prints a line where there is a context. Where none is left, on a"
-                            + " node, with the passphrase: holdfast operator recover NAME --config FILE");
+                            + "Use the one that init wrote: --context DIR/operator/context.json. For another machine,"
+                            + " get a join command with 'holdfast operator add NAME'. If all contexts are lost,"
+                            + " run on a node, with the passphrase: holdfast operator recover NAME --config FILE");
         }
         try {
             return OperatorContext.read(file);

@@ -15,7 +15,7 @@ import picocli.CommandLine.Spec;
 /** Prints what lets a shell complete {@code holdfast}. */
 @Command(
         name = "completion",
-        description = "Print what lets a shell complete commands and options: bash, zsh or fish.",
+        description = "Print a shell completion script for bash, zsh or fish.",
         footer = {
             "",
             "Example: holdfast completion bash > /etc/bash_completion.d/holdfast",

@@ -13,7 +13,7 @@ final class ConfirmationOptions {
             names = "--reason",
             paramLabel = "TEXT",
             defaultValue = "",
-            description = "Why, for the audit.")
+            description = "Reason, for the audit log.")
     private String reason = "";
 
     @Spec(Spec.Target.MIXEE)
@@ -39,7 +39,7 @@ final class ConfirmationOptions {
                                                 + " no terminal to ask at.",
                                         "Repeat with --yes."));
         output.note(what);
-        String typed = terminal.readLine("Type the cluster's name, " + cluster + ", to go on: ");
+        String typed = terminal.readLine("Type the cluster's name, " + cluster + ", to continue: ");
         if (typed == null || !typed.strip().equals(cluster)) {
             throw new CliException(
                     ExitCode.FAILED,

@@ -77,13 +77,13 @@ final class DedupDomainAssigner {
                         new CliException(
                                 ExitCode.FAILED,
                                 "There is no domain key " + name + ".",
-                                "There is: "
+                                "Available: "
                                         + keys.stream()
                                                 .map(Resource::name)
                                                 .limit(12)
                                                 .collect(Collectors.joining(", "))
                                         + (keys.size() > 12 ? ", ..." : ".")
-                                        + " To make it: holdfast key add "
+                                        + " To create it: holdfast key add "
                                         + TerminalText.quoted(name)));
     }
 
@@ -92,8 +92,8 @@ final class DedupDomainAssigner {
         if (given.putIfAbsent(FIELD, privateKey(client)) != null) {
             throw new CliException(
                     ExitCode.USAGE,
-                    "Both --private and --domain-key name a dedup domain.",
-                    "Leave one out.");
+                    "--private and --domain-key cannot be combined.",
+                    "Use only one of them.");
         }
     }
 
@@ -109,7 +109,7 @@ final class DedupDomainAssigner {
                         .filter(key -> key.name().equals(name))
                         .findFirst();
         if (existing.isEmpty()) {
-            requireAdministrator("make a dedup domain");
+            requireAdministrator("create a dedup domain");
             char[] passphrase = PassphraseReader.read(passphraseFile, false);
             try {
                 var _ =
@@ -133,7 +133,7 @@ final class DedupDomainAssigner {
                                 + " would not be private: client "
                                 + other.name()
                                 + " has or had it. Nothing was changed.",
-                        "Make another with 'holdfast key add NAME', and name it with --domain-key.");
+                        "Create another with 'holdfast key add NAME', and name it with --domain-key.");
             }
         }
     }
@@ -208,7 +208,7 @@ final class DedupDomainAssigner {
         lines.add(
                 "The next backup of "
                         + name
-                        + " is sent whole, unless it has backups in that domain already. Its older backups stay restorable.");
+                        + " is sent in full, unless it has backups in that domain already. Its older backups stay restorable.");
         lines.add(
                 "Its agents get the new key when a node next reaches them. One that is older than 0.3 makes no backup until it is upgraded or enrolled again.");
         for (Site site :
@@ -223,7 +223,7 @@ final class DedupDomainAssigner {
                 lines.add(
                         "Its agent at "
                                 + site.word()
-                                + " has not joined, or is revoked. Lines printed earlier have the old key; for new ones: holdfast client enrol "
+                                + " has not joined, or is revoked. Join commands printed earlier have the old key; for new ones: holdfast client enrol "
                                 + name);
             }
         }

@@ -38,7 +38,7 @@ record EmergencyAccess(NodeConfig node, Path home, CertificateAuthority members)
                     ExitCode.FAILED,
                     "Node "
                             + node.node()
-                            + " has no sealed issuer in "
+                            + " has no encrypted issuer in "
                             + ClusterFolderLayout.members(home)
                             + ": it is a witness, or was made before version 0.2.",
                     "Use another node, or copy the folder ca there from any operator or node.");

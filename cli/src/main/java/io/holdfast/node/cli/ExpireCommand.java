@@ -17,26 +17,25 @@ import picocli.CommandLine.Parameters;
 @Command(
         name = "expire",
         description = {
-            "Expire data pieces, whatever their policy says. All of them or none: refused when a"
-                    + " legal hold names one, or a lock keeps it.",
-            "For a week (undeleteSeconds in node.yml) it can be taken back: holdfast undelete. Then"
-                    + " they can be restored no more, and what they alone needed is deleted at each"
-                    + " site.",
-            "--client ends what a client has left in the stores and no catalog of either site lists, where the record has not got its job. Where all catalogs have lost rows, these are backups: rebuild one first. Of a revoked client it also ends the backups that only the passive site has."
+            "Expire backups regardless of their policy. All or"
+                    + " nothing: refused if any is locked or under a legal hold.",
+            "For a week (undeleteSeconds in node.yml) it can be undone: holdfast undelete. After"
+                    + " that they cannot be restored, and data that only they use is deleted at each site.",
+            "--client expires a client's orphaned data: stored, but in no catalog and without a known job. If all catalogs have lost rows, these are real backups: rebuild a catalog first. For a revoked client it also expires backups that only the passive site has."
         },
         footer = {
             "",
             "Example: holdfast expire 0192f3c4-5e6f-7a8b-9c0d-1e2f3a4b5c6d --reason 'wrong folder'"
         })
 final class ExpireCommand extends ApiCommand {
-    @Parameters(arity = "0..*", paramLabel = "PIECE", description = "See: holdfast pieces.")
+    @Parameters(arity = "0..*", paramLabel = "BACKUP", description = "See: holdfast backups.")
     private List<ShortId> typed = List.of();
 
     @Option(
             names = "--client",
             paramLabel = "CLIENT",
             description =
-                    "Also its pieces that the active site does not list, at most 1,000 at a time. Each PIECE must be its own.")
+                    "Also its backups that the active site does not list, at most 1,000 at a time. Each BACKUP must be its own.")
     private @Nullable String client;
 
     @Mixin private ConfirmationOptions confirmation = new ConfirmationOptions();
@@ -46,19 +45,19 @@ final class ExpireCommand extends ApiCommand {
         if (typed.isEmpty() && client == null) {
             throw new ApiException(
                     ApiException.Kind.USAGE,
-                    "Name a piece, or a client",
+                    "Name a backup, or a client",
                     "See: holdfast expire --help");
         }
         List<UUID> pieces = typed.stream().map(id -> id.piece(cluster)).toList();
         if (client != null) {
             requireAllOf(client, pieces, cluster);
         }
-        String named = pieces.size() + (pieces.size() == 1 ? " data piece" : " data pieces");
+        String named = pieces.size() + (pieces.size() == 1 ? " backup" : " backups");
         String what =
                 client == null
                         ? named + (pieces.size() == 1 ? " is" : " are")
                         : (pieces.isEmpty() ? "All" : named + ", and all")
-                                + " pieces of client "
+                                + " backups of client "
                                 + client
                                 + " that the active site does not list are";
         confirmation.require(cluster.context().name(), what + " to expire.", output);
@@ -70,7 +69,7 @@ final class ExpireCommand extends ApiCommand {
                                         cluster.context().operator(),
                                         confirmation.reason(),
                                         client)));
-        CliFormat.Table table = new CliFormat.Table("PIECE", "EXPIRES", "BY", "REASON");
+        CliFormat.Table table = new CliFormat.Table("BACKUP", "EXPIRES", "BY", "REASON");
         for (ExpiryView one : saved.result()) {
             table.row(
                     one.piece().toString(), CliFormat.time(one.expired()), one.who(), one.reason());
@@ -79,8 +78,8 @@ final class ExpireCommand extends ApiCommand {
                 saved,
                 table
                         + (saved.result().stream().anyMatch(ExpiryView::canBeTakenBack)
-                                ? "Until then it can be taken back: holdfast undelete PIECE"
-                                : "Its bytes go with the collection; see: holdfast gc status"));
+                                ? "Until then it can be undone: holdfast undelete BACKUP"
+                                : "Garbage collection frees the space; see: holdfast gc status"));
         return ExitCode.DONE;
     }
 
@@ -90,9 +89,9 @@ final class ExpireCommand extends ApiCommand {
             if (!piece.clientName().equals(client) && !piece.client().toString().equals(client)) {
                 throw new ApiException(
                         ApiException.Kind.USAGE,
-                        "Nothing expires: piece %s is of client %s, not of %s"
+                        "Nothing expires: backup %s is of client %s, not of %s"
                                 .formatted(id, piece.clientName(), client),
-                        "See: holdfast pieces --client " + client);
+                        "See: holdfast backups --client " + client);
             }
         }
     }

@@ -12,9 +12,9 @@ import picocli.CommandLine.Option;
 @Command(
         name = "export",
         description = {
-            "Print clients, groups, schedules, policies, devices, catalogs and Replication rows as"
-                    + " a file: to read, to keep in git, to change and apply.",
-            "Keys, operators, revocations and reports are not in it: programs write them."
+            "Export the configuration as a file to review, keep in git, edit and apply. It has"
+                    + " clients, groups, schedules, policies, devices, catalogs and Replication rows.",
+            "Keys, operators, revocations and reports are not included."
         },
         footer = {
             "",
@@ -44,7 +44,7 @@ final class ExportCommand extends ApiCommand {
                 ResourceYamlFile.print(
                         record.stream().map(ResourceView::toResource).toList(),
                         List.of(
-                                "The resource DB of cluster " + cluster.context().name() + ".",
+                                "The configuration of cluster " + cluster.context().name() + ".",
                                 "What a change would do: holdfast apply -f FILE --dry-run",
                                 "A comment directly above an entry is kept with it.")));
         return ExitCode.DONE;

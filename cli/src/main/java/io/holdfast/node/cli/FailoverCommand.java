@@ -22,7 +22,7 @@ import picocli.CommandLine.Option;
 @Command(
         name = "failover",
         description = {
-            "Take over at the DR site because the active one is lost. An operator needs no passphrase.",
+            "Take over at the DR site when the active site is lost. An operator needs no passphrase.",
             "What had not reached the DR site is listed in the loss ledger."
         },
         footer = {
@@ -32,7 +32,7 @@ import picocli.CommandLine.Option;
             "         holdfast failover --config /srv/holdfast/nodes/d1/node.yml"
         })
 final class FailoverCommand extends ApiCommand {
-    @Option(names = "--force", description = "Although the active site was seen alive.")
+    @Option(names = "--force", description = "Fail over even if the active site is reachable.")
     private boolean force;
 
     @Option(names = "--dry-run", description = "Show the pre-flight only; change nothing.")
@@ -117,8 +117,7 @@ final class FailoverCommand extends ApiCommand {
                     preflight.verdict() == PreflightView.Verdict.NEEDS_FORCE
                             ? "Use holdfast switchover --to "
                                     + to.word()
-                                    + " while both sites live; --force only when you know that the"
-                                    + " active site is lost."
+                                    + " while both sites are up; --force only when you know that the active site is lost."
                             : "See holdfast status.",
                     preflight.epoch(),
                     preflight.role(),

@@ -22,14 +22,14 @@ final class FailoverPrinter {
         text.append("Pre-flight at ").append(view.node()).append(" (").append(view.site());
         text.append(", ").append(view.role()).append(" in epoch ").append(view.epoch());
         text.append("): ").append(view.verdict()).append('\n');
-        view.refusals().forEach(r -> text.append("  against: ").append(r).append('\n'));
+        view.refusals().forEach(r -> text.append("  blocker: ").append(r).append('\n'));
         view.seen().forEach(s -> text.append("  seen:    ").append(s).append('\n'));
         text.append("  replication ").append(view.replication());
         if (view.replicationSince() != null) {
             text.append(" since ").append(CliFormat.time(view.replicationSince()));
         }
         text.append(", last contact ").append(CliFormat.time(view.lastContact())).append('\n');
-        text.append("  goes on: ").append(names(view.goOn())).append('\n');
+        text.append("  resumes: ").append(names(view.goOn())).append('\n');
         suspended(text, view.suspended());
         view.unmapped()
                 .forEach(i ->
@@ -49,7 +49,7 @@ final class FailoverPrinter {
         text.append(CliFormat.millis(view.writableMillis())).append('\n');
         steps(text, view.steps());
         rewritten(text, view.rewritten());
-        text.append("  goes on: ").append(names(view.goOn())).append('\n');
+        text.append("  resumes: ").append(names(view.goOn())).append('\n');
         suspended(text, view.suspended());
         text.append(losses(view.lossLedger()));
         return text.toString();
@@ -94,7 +94,7 @@ final class FailoverPrinter {
                 new CliFormat.Table(
                         "JOB",
                         "CLIENT",
-                        "PIECE",
+                        "BACKUP",
                         "STATE",
                         "STARTED",
                         "ACKNOWLEDGED",
@@ -136,12 +136,12 @@ final class FailoverPrinter {
         }
         text.append('\n');
         if (!view.handedOver().isEmpty()) {
-            text.append("  handed over everything: ");
+            text.append("  transfer complete: ");
             text.append(String.join(", ", view.handedOver())).append('\n');
         }
         CliFormat.Table merged =
                 new CliFormat.Table(
-                        "MERGED PIECE", "CLIENT", "BACKED UP", ">SIZE", "SAFETY", "WHAT");
+                        "MERGED BACKUP", "CLIENT", "BACKED UP", ">SIZE", "SAFETY", "WHAT");
         for (ReconcileView.Merged m : view.merged()) {
             merged.row(
                     m.piece().toString(),
@@ -159,7 +159,7 @@ final class FailoverPrinter {
                                 .append(c.job())
                                 .append(" of ")
                                 .append(c.clientName())
-                                .append(" has piece ")
+                                .append(" has backup ")
                                 .append(c.theirs())
                                 .append(" there and ")
                                 .append(c.ours())

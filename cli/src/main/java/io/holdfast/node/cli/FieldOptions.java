@@ -84,8 +84,8 @@ final class FieldOptions {
             throw new CliException(
                     ExitCode.USAGE,
                     "One " + field.option() + " is empty, and others are not.",
-                    "An empty one takes all away, and stands alone. Is a variable of your script"
-                            + " not set?");
+                    "An empty value clears the list and cannot be combined"
+                            + " with others. Is a variable in your script unset?");
         }
         return String.join("\n", values);
     }

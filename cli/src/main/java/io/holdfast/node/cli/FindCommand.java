@@ -34,20 +34,20 @@ final class FindCommand extends ApiCommand {
     @Option(
             names = "--client",
             paramLabel = "CLIENT",
-            description = "Ask only this one. Default: all that you may restore.")
+            description = "Search only this client. Default: all that you may restore.")
     private @Nullable String client;
 
     @Option(
             names = "--at",
             paramLabel = "TIME",
-            description = "Only what was there then; see: holdfast restore --help.")
+            description = "Only files that existed at this time; see: holdfast restore --help.")
     private @Nullable String at;
 
     @Option(
             names = "--limit",
             paramLabel = "N",
             defaultValue = "50",
-            description = "Show so many, up to 500. Default: ${DEFAULT-VALUE}.")
+            description = "Maximum number of results, up to 500. Default: ${DEFAULT-VALUE}.")
     private int limit;
 
     @Option(
@@ -56,7 +56,7 @@ final class FindCommand extends ApiCommand {
             converter = DurationOption.Seconds.class,
             defaultValue = "30",
             description =
-                    "Wait so long for agents that are still indexing. Default: ${DEFAULT-VALUE}.")
+                    "How long to wait for agents that are still indexing. Default: ${DEFAULT-VALUE}.")
     private long patience;
 
     @Override
@@ -92,7 +92,8 @@ final class FindCommand extends ApiCommand {
                     CliFormat.time(newest.modified()),
                     newest.folder() ? "folder" : CliFormat.count(newest.size()),
                     CliFormat.count(hit.allVersions()),
-                    CliFormat.time(newest.last()) + (hit.goneSince() == null ? "" : ", then gone"),
+                    CliFormat.time(newest.last())
+                            + (hit.goneSince() == null ? "" : ", then deleted"),
                     hit.client() + ":" + hit.path());
         }
         StringBuilder text =

@@ -104,9 +104,7 @@ final class FormFieldFactory {
                 hint.label().isEmpty() ? label(arg) : hint.label(),
                 key.equals("no-wait")
                         ? ""
-                        : form == FormField.Form.LINES
-                                ? (help + " One on each line.").strip()
-                                : help,
+                        : form == FormField.Form.LINES ? (help + " One per line.").strip() : help,
                 arg.paramLabel().contains(":") ? arg.paramLabel() : "",
                 required,
                 !(few || required || arg.isPositional() || hints.containsKey(key)),

@@ -11,18 +11,18 @@ import picocli.CommandLine.Option;
 @Command(
         name = "gc",
         description = {
-            "Collect now what nobody refers to any more, at every store: expire what is due, mark, and"
-                    + " sweep what two marks have found a grace apart. The leader does so by itself.",
-            "With --dry-run nothing changes: every byte of every store stands in one line, with the"
-                    + " reason why it stays or goes."
+            "Free unused space in every store now. Expires what is due, marks unreferenced data,"
+                    + " and deletes data marked twice, a grace period apart. Also runs automatically.",
+            "With --dry-run nothing changes: it shows, per"
+                    + " store, what would be kept or deleted and why."
         },
         subcommands = {GcCommand.Status.class},
         footer = {"", "Example: holdfast gc --dry-run"})
 final class GcCommand extends ApiCommand {
-    @Option(names = "--dry-run", description = "Change nothing; explain every byte.")
+    @Option(names = "--dry-run", description = "Only show what would be kept or deleted.")
     private boolean dryRun;
 
-    @Option(names = "--pieces", description = "With --dry-run: also every data piece.")
+    @Option(names = "--pieces", description = "With --dry-run: also every backup.")
     private boolean pieces;
 
     @Override
@@ -45,7 +45,7 @@ final class GcCommand extends ApiCommand {
     /** Shows how it stands. */
     @Command(
             name = "status",
-            description = "What is marked, what it waits for, and what was done lately.",
+            description = "Show marked data, what blocks its deletion, and recent runs.",
             footer = {"", "Example: holdfast gc status"})
     static final class Status extends ApiCommand {
         @Override
@@ -61,7 +61,7 @@ final class GcCommand extends ApiCommand {
     static String show(GcView view) {
         StringBuilder text = new StringBuilder();
         text.append(CliFormat.count(view.expired()))
-                .append(" expired pieces are not known to be gone everywhere, ")
+                .append(" expired backups are not yet confirmed deleted everywhere, ")
                 .append(
                         view.keptAtOneSite() == 0
                                 ? ""
@@ -109,7 +109,7 @@ final class GcCommand extends ApiCommand {
             }
         }
         CliFormat.Table runs =
-                new CliFormat.Table("BEGAN", "SITE", "WORK", "OUTCOME", ">FRAMES", ">BYTES", "WHY");
+                new CliFormat.Table("BEGAN", "SITE", "WORK", "OUTCOME", ">CHUNKS", ">BYTES", "WHY");
         List<GcView.Run> newest =
                 view.runs().subList(Math.max(0, view.runs().size() - RUNS), view.runs().size());
         for (GcView.Run run : newest) {
@@ -117,7 +117,7 @@ final class GcCommand extends ApiCommand {
                     CliFormat.time(run.began()),
                     run.site(),
                     run.work(),
-                    run.outcome().isEmpty() ? "goes on" : run.outcome(),
+                    run.outcome().isEmpty() ? "running" : run.outcome(),
                     CliFormat.count(run.frames()),
                     CliFormat.bytes(run.bytes()),
                     String.join("; ", run.reasons()));
@@ -142,7 +142,7 @@ final class GcCommand extends ApiCommand {
                     .append(" frames, ")
                     .append(CliFormat.bytes(store.bytes()))
                     .append('\n');
-            CliFormat.Table groups = new CliFormat.Table("OUTCOME", ">BYTES", ">FRAMES", "WHY");
+            CliFormat.Table groups = new CliFormat.Table("OUTCOME", ">BYTES", ">CHUNKS", "WHY");
             for (GcPlanView.Group group : store.groups()) {
                 groups.row(
                         group.outcome(),
@@ -154,7 +154,7 @@ final class GcCommand extends ApiCommand {
             GcPlanView.Cost cost = store.bucket();
             if (cost != null && cost.requests() > 0) {
                 text.append(
-                        "In its bucket, deleting all that waits or goes takes about %s requests, reads %s, writes %s, and frees %s.\n"
+                        "In its bucket, deleting all unused data takes about %s requests, reads %s, writes %s, and frees %s.\n"
                                 .formatted(
                                         CliFormat.count(cost.requests()),
                                         CliFormat.bytes(cost.bytesRead()),
@@ -163,7 +163,7 @@ final class GcCommand extends ApiCommand {
             }
             if (pieces) {
                 CliFormat.Table table =
-                        new CliFormat.Table("PIECE", "STAYS", ">BYTES", ">OWN", "WHY");
+                        new CliFormat.Table("BACKUP", "STAYS", ">BYTES", ">OWN", "WHY");
                 for (GcPlanView.Piece piece : store.pieces()) {
                     table.row(
                             piece.piece().toString(),

@@ -49,8 +49,8 @@ import picocli.CommandLine.Option;
 @Command(
         name = "restore",
         description = {
-            "Give each device of a group the settings of the reference device that has its tag, as one job.",
-            "Only a tag in the record counts. Settings that the group was not given last time are shown, and sent only when --piece names their backup.",
+            "Restore each device in a group from the reference device with the same tag, as one job.",
+            "Only recorded tags are matched. Settings that changed since the last group restore are shown, and sent only when --piece names their backup.",
             "Exit code 0: every device has them. 6: some have not. 1: none has."
         },
         footer = {
@@ -81,8 +81,8 @@ final class GroupRestoreCommand extends ApiCommand {
             names = "--match",
             paramLabel = "PATTERN=CLIENT",
             description =
-                    "Devices whose tag fits the pattern get the settings of this reference device; * stands for any characters."
-                            + " The first rule that fits decides, and then equal tags do. May be repeated.")
+                    "Devices whose tag matches the pattern get the settings of this reference device; * stands for"
+                            + " any characters. The first rule that matches wins; otherwise equal tags match. May be repeated.")
     private List<String> matches = List.of();
 
     @Option(
@@ -93,7 +93,7 @@ final class GroupRestoreCommand extends ApiCommand {
 
     @Option(
             names = "--piece",
-            paramLabel = "PIECE",
+            paramLabel = "BACKUP",
             description =
                     "A backup of a reference device whose settings you have seen, and want sent; its whole id. May be repeated.")
     private List<UUID> seen = List.of();
@@ -114,7 +114,7 @@ final class GroupRestoreCommand extends ApiCommand {
             names = "--retry-for",
             paramLabel = "TIME",
             description =
-                    "Try devices that do not answer again for so long, up to 7d. Default: 10m; in a dry run, 0s.")
+                    "How long to retry unreachable devices, up to 7d. Default: 10m; in a dry run, 0s.")
     private @Nullable String retryFor;
 
     @Option(
@@ -125,7 +125,7 @@ final class GroupRestoreCommand extends ApiCommand {
             description = "Wait for the outcome. Default: yes.")
     private boolean waits;
 
-    @Option(names = "--reason", paramLabel = "TEXT", description = "Why, for the audit.")
+    @Option(names = "--reason", paramLabel = "TEXT", description = "Reason, for the audit log.")
     private @Nullable String reason;
 
     @Option(
@@ -246,9 +246,9 @@ final class GroupRestoreCommand extends ApiCommand {
                     || named.put(piece.client(), piece) != null) {
                 throw new CliException(
                         ExitCode.USAGE,
-                        "Piece %s of %s cannot be a reference here; nothing was started."
+                        "Backup %s of %s cannot be a reference here; nothing was started."
                                 .formatted(id, piece.clientName()),
-                        "Name at most one backup of each device in '%s', one that is still kept%s. See: holdfast pieces"
+                        "Name at most one backup of each device in '%s', one that is still kept%s. See: holdfast backups"
                                 .formatted(from, at == null ? "" : " and not later than --at"));
             }
         }
@@ -283,7 +283,7 @@ final class GroupRestoreCommand extends ApiCommand {
                         + "; nothing was started.",
                 at == null
                         ? "Back it up: holdfast backup " + model
-                        : "Name a later time, or leave out --at. See its backups: holdfast pieces --client "
+                        : "Name a later time, or omit --at. See its backups: holdfast backups --client "
                                 + model);
     }
 
@@ -305,7 +305,7 @@ final class GroupRestoreCommand extends ApiCommand {
             if (sign <= 0 || reference < 0) {
                 throw new CliException(
                         ExitCode.USAGE,
-                        "'" + match + "' is no rule; nothing was started.",
+                        "'" + match + "' is not a valid rule; nothing was started.",
                         "Write PATTERN=CLIENT, with one of these: "
                                 + String.join(", ", names)
                                 + ".");
@@ -376,14 +376,14 @@ final class GroupRestoreCommand extends ApiCommand {
         if (!unseen.isEmpty() && !dryRun) {
             throw new CliException(
                     ExitCode.REFUSED,
-                    "Nobody has chosen these settings of %s for '%s'; nothing was started."
+                    "These settings of %s are not confirmed for '%s'; nothing was started."
                             .formatted(
                                     unseen.stream()
                                             .map(PieceView::clientName)
                                             .collect(Collectors.joining(", ")),
                                     to),
                     (withLines ? "" : "Read them with --lines. ")
-                            + "If they are right, give the command again with:"
+                            + "If they are right, run the command again with:"
                             + unseen.stream()
                                     .map(piece -> " --piece " + piece.piece())
                                     .collect(Collectors.joining()));
@@ -430,7 +430,7 @@ final class GroupRestoreCommand extends ApiCommand {
             for (Resource device : devices) {
                 if (keys.size() % 100 == 0) {
                     progress.show(
-                            "sealing for each device: "
+                            "encrypting for each device: "
                                     + CliFormat.count(keys.size())
                                     + " of "
                                     + CliFormat.count(devices.size()));

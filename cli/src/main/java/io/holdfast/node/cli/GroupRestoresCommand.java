@@ -22,7 +22,7 @@ import picocli.CommandLine.Parameters;
 @Command(
         name = "restores",
         description =
-                "List the group restores; or show one with the result of each device, wait for it, cancel it, or record the tags that it has heard.",
+                "List the group restores; or show one with the result of each device, wait for it, cancel it, or record the tags that devices reported.",
         footer = {
             "",
             "Example: holdfast group restores",
@@ -40,7 +40,7 @@ final class GroupRestoresCommand extends ApiCommand {
             index = "0",
             arity = "0..1",
             paramLabel = "JOB",
-            description = "Its id, or the beginning of that.")
+            description = "Its id or an id prefix.")
     private @Nullable ShortId job;
 
     @Option(names = "--wait", description = "Wait until it has ended.")
@@ -48,13 +48,13 @@ final class GroupRestoresCommand extends ApiCommand {
 
     @Option(
             names = "--cancel",
-            description = "Ask no more devices. Those that have the new settings keep them.")
+            description = "Stop the job. Those that have the new settings keep them.")
     private boolean cancel;
 
     @Option(
             names = "--record-tags",
             description =
-                    "Record the tags that its UNCONFIRMED devices have said. Read them first: a tag decides whose settings a device gets.")
+                    "Record the tags that its UNCONFIRMED devices reported. Read them first: a tag decides whose settings a device gets.")
     private boolean recordsTags;
 
     @Mixin private ConfirmationOptions confirmation = new ConfirmationOptions();
@@ -64,7 +64,7 @@ final class GroupRestoresCommand extends ApiCommand {
         if (job == null) {
             if (waits || cancel || recordsTags) {
                 throw new CliException(
-                        ExitCode.USAGE, "Which job is meant?", "See: holdfast group restores");
+                        ExitCode.USAGE, "Missing job id.", "See: holdfast group restores");
             }
             return list(cluster.read(NodeApi::groupRestores), output);
         }
@@ -77,8 +77,8 @@ final class GroupRestoresCommand extends ApiCommand {
             if (waits || cancel) {
                 throw new CliException(
                         ExitCode.USAGE,
-                        "--record-tags goes with neither --wait nor --cancel.",
-                        "Give one after the other.");
+                        "--record-tags cannot be combined with --wait or --cancel.",
+                        "Run them one after the other.");
             }
             return DeviceTagRecorder.record(
                     cluster, cluster.read(api -> api.groupRestore(id)), confirmation, output);
@@ -124,14 +124,14 @@ final class GroupRestoresCommand extends ApiCommand {
      */
     static GroupRestore await(ClusterClient cluster, UUID id, CommandOutput output)
             throws InterruptedException {
-        String later = "Look: holdfast group restores " + id;
+        String later = "Check: holdfast group restores " + id;
         long began = System.nanoTime();
         long heard = began;
         try (CommandOutput.Progress progress = output.progress();
                 JobCommandSupport.InterruptNotice _ =
                         new JobCommandSupport.InterruptNotice(
                                 progress,
-                                "The group restore goes on without this command. " + later)) {
+                                "The group restore continues without this command. " + later)) {
             while (true) {
                 try {
                     Optional<GroupRestore> now =
@@ -157,8 +157,8 @@ final class GroupRestoresCommand extends ApiCommand {
                             ApiException.Kind.UNKNOWN,
                             "The outcome of group restore "
                                     + id
-                                    + " is not known: no active site tells of it.",
-                            "It goes on when one is active, also after a failover. " + later);
+                                    + " is not known: no active site reports it.",
+                            "It continues when one is active, also after a failover. " + later);
                 }
                 JobCommandSupport.pause(began);
             }
@@ -207,7 +207,7 @@ final class GroupRestoresCommand extends ApiCommand {
         }
         if (job.counts().containsKey(DeviceResult.UNCONFIRMED)) {
             text.append(
-                            "An UNCONFIRMED device has only said its tag. If that is right, record it, and give the command again: holdfast group restores ")
+                            "An UNCONFIRMED device reported a tag that is not recorded. If that is right, record it, and run the command again: holdfast group restores ")
                     .append(job.id())
                     .append(" --record-tags\n");
         }

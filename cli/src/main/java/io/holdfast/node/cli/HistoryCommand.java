@@ -13,7 +13,7 @@ import picocli.CommandLine.Option;
 /** Shows what became of backups, by client or by day, and when the stores are full. */
 @Command(
         name = "history",
-        description = "Show outcomes and storage by client and day; when a store is full.",
+        description = "Show job results and storage use by client and day, or a capacity forecast.",
         footer = {
             "",
             "Example: holdfast history",
@@ -23,7 +23,7 @@ import picocli.CommandLine.Option;
 final class HistoryCommand extends ApiCommand {
     private static final int STRIP = 28;
 
-    @Option(names = "--client", paramLabel = "CLIENT", description = "This one, day by day.")
+    @Option(names = "--client", paramLabel = "CLIENT", description = "Show this client day by day.")
     private @Nullable String client;
 
     @Option(
@@ -31,10 +31,10 @@ final class HistoryCommand extends ApiCommand {
             converter = DurationOption.Days.class,
             paramLabel = "N",
             defaultValue = "28",
-            description = "So many days of UTC, with today. Default: ${DEFAULT-VALUE}.")
+            description = "Number of days (UTC), including today. Default: ${DEFAULT-VALUE}.")
     private int days;
 
-    @Option(names = "--stores", description = "When each store is full, instead.")
+    @Option(names = "--stores", description = "Forecast when each store will be full.")
     private boolean stores;
 
     @Override
@@ -43,7 +43,7 @@ final class HistoryCommand extends ApiCommand {
             if (client != null) {
                 throw new CliException(
                         ExitCode.USAGE,
-                        "A store is not of one client.",
+                        "--stores and --client cannot be combined.",
                         "Give --stores or --client.");
             }
             List<StoreForecast> all = cluster.read(api -> api.storeForecasts());
@@ -100,7 +100,7 @@ final class HistoryCommand extends ApiCommand {
                                     .replace('n', '.')));
         }
         return table
-                + "A day's best: # at both sites, + at one, F failed, M missed, . none was due\n";
+                + "Best result per day: # at both sites, + at one, F failed, M missed, . none was due\n";
     }
 
     private static String byDay(HistoryView history) {

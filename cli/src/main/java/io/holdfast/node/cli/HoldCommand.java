@@ -15,7 +15,7 @@ import picocli.CommandLine.Parameters;
 /** Legal holds: what they name does not expire. */
 @Command(
         name = "hold",
-        description = {"Legal holds: what a hold names expires neither by its policy nor by name."},
+        description = {"Legal holds: keep backups from expiring, by policy or manually."},
         subcommands = {
             HoldCommand.Add.class,
             HoldCommand.ReleaseHold.class,
@@ -26,7 +26,7 @@ final class HoldCommand {
     /** Begins a hold. */
     @Command(
             name = "add",
-            description = "Hold a data piece, or all pieces of a client, present and future.",
+            description = "Hold a backup, or all backups of a client, present and future.",
             footer = {"", "Example: holdfast hold add --client crit --reason 'case 4711'"})
     static final class Add extends ApiCommand {
         @ArgGroup(multiplicity = "1")
@@ -36,7 +36,7 @@ final class HoldCommand {
                 names = "--reason",
                 required = true,
                 paramLabel = "TEXT",
-                description = "Why, for the audit.")
+                description = "Reason, for the audit log.")
         private String reason = "";
 
         /** A piece or a client. */
@@ -44,15 +44,15 @@ final class HoldCommand {
             @Option(
                     names = "--piece",
                     required = true,
-                    paramLabel = "PIECE",
-                    description = "This data piece; see: holdfast pieces.")
+                    paramLabel = "BACKUP",
+                    description = "This backup; see: holdfast backups.")
             private @Nullable ShortId piece;
 
             @Option(
                     names = "--client",
                     required = true,
                     paramLabel = "CLIENT",
-                    description = "All data pieces of this client.")
+                    description = "All backups of this client.")
             private @Nullable String client;
         }
 
@@ -77,9 +77,9 @@ final class HoldCommand {
     @Command(
             name = "release",
             description = {
-                "End a hold: what it named may expire again.",
-                "It ends after a week (undeleteSeconds in node.yml); until then: holdfast undelete"
-                        + " HOLD."
+                "Release a hold, so that its backups can expire again.",
+                "Takes effect after a week (undeleteSeconds in"
+                        + " node.yml); until then: holdfast undelete HOLD."
             },
             footer = {
                 "",
@@ -104,7 +104,7 @@ final class HoldCommand {
                                                     .map(HoldView::id));
             confirmation.require(
                     cluster.context().name(),
-                    "What hold " + id + " names may expire again, as its policy says.",
+                    "Backups under hold " + id + " can expire again according to their policy.",
                     output);
             Saved<HoldView> saved =
                     cluster.write(api ->
@@ -127,7 +127,7 @@ final class HoldCommand {
         @Override
         int run(ClusterClient cluster, CommandOutput output) {
             List<HoldView> holds = cluster.read(api -> api.holds());
-            output.result(holds, holds.isEmpty() ? "Nothing is held." : show(holds));
+            output.result(holds, holds.isEmpty() ? "No holds." : show(holds));
             return ExitCode.DONE;
         }
     }
@@ -139,7 +139,7 @@ final class HoldCommand {
             table.row(
                     hold.id().toString(),
                     hold.piece() != null
-                            ? "piece " + hold.piece()
+                            ? "backup " + hold.piece()
                             : "client "
                                     + (hold.clientName() != null
                                             ? hold.clientName()

@@ -46,10 +46,10 @@ import picocli.CommandLine.Spec;
         description = "A backup cluster that survives the loss of its site.",
         footer = {
             "",
-            "Commands that ask a cluster take --context FILE and --json.",
-            "Exit codes: 0 done, 1 failed, 2 usage, 3 refused by mode, epoch or policy, 4 outcome"
-                    + " unknown, or a backup that is not green yet, 5 of status: something needs"
-                    + " somebody, 6 done, but things were left out.",
+            "Commands that contact a cluster take --context FILE and --json. Add --verbose for internal details.",
+            "Exit codes: 0 done, 1 failed, 2 usage, 3 refused by mode or policy,"
+                    + " 4 outcome unknown, or a backup that is not green yet, 5 (status)"
+                    + " something needs attention, 6 done, but some items were skipped.",
             "",
             "Example: holdfast status --context /srv/holdfast/operator/context.json"
         })
@@ -151,7 +151,7 @@ public final class HoldfastCommand implements Runnable {
             spec.commandLine().getOut().println("holdfast " + Release.CURRENT);
             return;
         }
-        throw new CommandLine.ParameterException(spec.commandLine(), "Which command?");
+        throw new CommandLine.ParameterException(spec.commandLine(), "Missing command.");
     }
 
     /** Runs the command and ends the JVM with its exit code. */
@@ -263,8 +263,12 @@ public final class HoldfastCommand implements Runnable {
 
     private static Optional<Class<?>> named(List<Class<?>> commands, String[] words, int at) {
         return commands.stream()
-                .filter(command -> at < words.length && about(command).name().equals(words[at]))
+                .filter(command -> at < words.length && isCalled(about(command), words[at]))
                 .findFirst();
+    }
+
+    private static boolean isCalled(Command about, String word) {
+        return about.name().equals(word) || List.of(about.aliases()).contains(word);
     }
 
     private static void addAll(CommandLine line, String asked) {
@@ -328,7 +332,7 @@ public final class HoldfastCommand implements Runnable {
             // Told below, in the same words.
         }
         throw new CommandLine.TypeConversionException(
-                "'" + text + "' is not an id; expected a UUID as pieces and jobs show it");
+                "'" + text + "' is not an id; expected a UUID as shown by 'backups' and 'jobs'");
     }
 
     /** Gives every command {@code --help} and the same looks. */

@@ -34,14 +34,14 @@ import picocli.CommandLine.Spec;
 /** Identifiers: what they say, and how they are dialled. */
 @Command(
         name = "identifier",
-        description = "Identifiers: what they say, and how they are dialled.",
+        description = "Parse job identifiers and show the addresses they resolve to.",
         subcommands = {IdentifierCommand.Parse.class, IdentifierCommand.Rewrite.class},
         footer = {"", "Example: holdfast identifier parse '10.10.11.22:3456?READ?/home'"})
 final class IdentifierCommand {
     /** Parses an identifier. */
     @Command(
             name = "parse",
-            description = "Take an identifier apart. Asks nobody.",
+            description = "Show the parts of an identifier. Works offline.",
             footer = {
                 "",
                 "Example: holdfast identifier parse"
@@ -102,7 +102,7 @@ final class IdentifierCommand {
     @Command(
             name = "rewrite",
             description = {
-                "Show how an identifier is dialled, now or at a site.",
+                "Show the address that an identifier resolves to, now or at a given site.",
                 "Asks the cluster, or works offline from a file of rows: LOCAL[:port]"
                         + " REMOTE[:port] on each line, or a resources.json."
             },

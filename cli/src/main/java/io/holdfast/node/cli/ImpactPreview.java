@@ -24,21 +24,26 @@ record ImpactPreview(ForecastView forecast) {
                                         + (e.pieces() == 1 ? " backup" : " backups")
                                         + " of client "
                                         + e.client()
-                                        + " would expire within two weeks, the oldest of "
+                                        + " would expire within two weeks, the oldest from "
                                         + CliFormat.time(e.oldest())
-                                        + ", the newest of "
+                                        + ", the newest from "
                                         + CliFormat.time(e.newest())
                                         + "."));
-        forecast.stopped().forEach(c -> lines.add("Client " + c + " would be backed up no more."));
-        forecast.dropped().forEach(d -> lines.add("No new backup would have " + d + "."));
+        forecast.stopped()
+                .forEach(c -> lines.add("Client " + c + " would no longer be backed up."));
+        forecast.dropped().forEach(d -> lines.add("New backups would not include " + d + "."));
         forecast.unreachable()
-                .forEach(e -> lines.add("At DR nothing would stand for " + e + " any more."));
+                .forEach(e ->
+                        lines.add(
+                                "After a failover, backups that need "
+                                        + e.split("\\?", 2)[0]
+                                        + " would not run: it would have no DR address."));
         forecast.locked()
                 .forEach(p ->
                         lines.add(
-                                "Nobody could end what is made under policy "
+                                "Backups made under policy "
                                         + p
-                                        + ", nor ever make that shorter."));
+                                        + " could not be deleted early, and the lock could never be shortened."));
         return lines;
     }
 
@@ -84,7 +89,7 @@ record ImpactPreview(ForecastView forecast) {
         // What is only weaker is told, not asked about: it can be set back.
         if (!lines().isEmpty()) {
             confirmation.require(
-                    cluster.context().name(), "The lines with ! say what that costs.", output);
+                    cluster.context().name(), "Lines marked ! show what would be lost.", output);
         }
     }
 }

@@ -29,13 +29,13 @@ import picocli.CommandLine.Spec;
 @Command(
         name = "init",
         description =
-                "Create a cluster: certificates, MBR, nodes of every site, operator's context.",
+                "Create a cluster. Writes certificates, the Master Backup Record (MBR), each node's folder and an operator context.",
         footer = {
             "",
             "Example: holdfast init /srv/holdfast --name acme --local backup1.acme.example",
             "Two sites at once: --dr backup2.dr.example; or later: holdfast site add",
             "With a witness: --profile p3-small --witness 10.90.0.9",
-            "Without --local and --dr: the loopback addresses of the worked example."
+            "Without --local and --dr: a test cluster on loopback addresses."
         })
 final class InitCommand implements Callable<Integer> {
     @Spec CommandSpec spec = CommandSpec.create();
@@ -43,7 +43,7 @@ final class InitCommand implements Callable<Integer> {
     @Parameters(index = "0", paramLabel = "DIR", description = "A new or empty folder.")
     private Path folder = Path.of("");
 
-    @Option(names = "--name", required = true, description = "What people call the cluster.")
+    @Option(names = "--name", required = true, description = "The cluster's name.")
     private String name = "";
 
     @Option(
@@ -51,7 +51,7 @@ final class InitCommand implements Callable<Integer> {
             description = {
                 "p2-small: one node a site; p2: three. p3-small, p3: one, two, and a witness at a"
                         + " third",
-                "place, which votes and stores no backup; DR then takes over by itself.",
+                "place, which votes and stores no backup; DR then takes over automatically.",
                 "Default: p2-small; with --local and without --dr: one-site."
             })
     private String profile = "";
@@ -60,7 +60,8 @@ final class InitCommand implements Callable<Integer> {
             names = "--local",
             split = ",",
             paramLabel = "HOST",
-            description = "Hosts of the local site; the first serves catalog and storage.")
+            description =
+                    "Hosts of the local (primary) site; the first serves catalog and storage.")
     private List<String> local = List.of();
 
     @Option(
@@ -131,10 +132,8 @@ final class InitCommand implements Callable<Integer> {
                         ExitCode.USAGE,
                         option + " takes a host without a port, and " + host + " has one.",
                         portOption.isEmpty()
-                                ? "Leave the port out."
-                                : "Leave it out; the storage's port is given by "
-                                        + portOption
-                                        + ".");
+                                ? "Omit the port."
+                                : "Omit it; the storage's port is given by " + portOption + ".");
             }
         }
     }
@@ -145,7 +144,7 @@ final class InitCommand implements Callable<Integer> {
         if (example && !dr.isEmpty()) {
             throw new CliException(
                     ExitCode.USAGE,
-                    "--dr names hosts, and --local does not: site local has none.",
+                    "--dr requires --local: site local has no hosts.",
                     "Name both sites' hosts; or neither, for a cluster on this machine alone.");
         }
         if (profile.isEmpty()) {
@@ -154,8 +153,8 @@ final class InitCommand implements Callable<Integer> {
         if (!example && dr.isEmpty() && !profile.equals(Mbr.ONE_SITE)) {
             throw new CliException(
                     ExitCode.USAGE,
-                    "--local names hosts, and --dr does not: site DR has none.",
-                    "Name its hosts; or leave --profile out, to begin with one site.");
+                    "This profile requires --dr: site DR has no hosts.",
+                    "Name its hosts; or omit --profile, to begin with one site.");
         }
         requireHosts("--local", local, "--storage-port");
         requireHosts("--dr", dr, "--dr-storage-port");
@@ -235,15 +234,14 @@ final class InitCommand implements Callable<Integer> {
                                 ClusterInit.FIRST_LINK.toHours(),
                                 link));
         text.append("\nThen: export HOLDFAST_CONTEXT=").append(context);
-        text.append("\nTake away:    ").append(ClusterFolderLayout.rootAuthority(folder));
-        text.append(", to a safe place, and delete it here: no daily work needs it.");
+        text.append("\nMove offline: ").append(ClusterFolderLayout.rootAuthority(folder));
+        text.append(", to a safe place, and delete it here: daily operation does not need it.");
         text.append(
-                "\n"
-                        + "Keep safe:    the passphrase. It opens the data key, the issuer and the"
-                        + " root.\n");
+                "\nKeep safe:    the passphrase. It opens the data key, the issuing CA and the root CA.\n");
         text.append("Keep apart:   a copy of ")
                 .append(folder.resolve("mbr.json"))
-                .append(". With the passphrase and one store it brings all back.\n");
+                .append(
+                        "(the Master Backup Record). With the passphrase and one store, it recovers the cluster.\n");
         new CommandOutput(spec.commandLine().getOut(), spec.commandLine().getErr(), json)
                 .result(result, text.toString());
         return ExitCode.DONE;

@@ -13,7 +13,7 @@ import picocli.CommandLine.Parameters;
 /** Invitations: the lines to paste that nobody has finished with. */
 @Command(
         name = "invitation",
-        description = "Invitations: who was given a line to paste, and has not joined yet.",
+        description = "Invitations: join commands that were issued and not yet used.",
         subcommands = {InvitationCommand.Listing.class, InvitationCommand.Withdraw.class},
         footer = {"", "Example: holdfast invitation list"})
 final class InvitationCommand {
@@ -42,12 +42,12 @@ final class InvitationCommand {
                                             i.by(),
                                             i.until().toString(),
                                             i.isTaken()
-                                                    ? "taken, not finished"
+                                                    ? "used, not finished"
                                                     : i.ended(now, revocations).orElse("open")))
                             .toList();
             CliFormat.Table table = new CliFormat.Table("INVITATION", "BY", "UNTIL", "STATE");
             shown.forEach(s -> table.row(s.invitation(), s.by(), s.until(), s.state()));
-            output.result(shown, table.isEmpty() ? "Nobody is waited for." : table.toString());
+            output.result(shown, table.isEmpty() ? "No open invitations." : table.toString());
             return ExitCode.DONE;
         }
     }
@@ -55,7 +55,7 @@ final class InvitationCommand {
     /** Ends an invitation. */
     @Command(
             name = "withdraw",
-            description = "Make a line worthless that has not been used.",
+            description = "Invalidate an unused join command.",
             footer = {"", "Example: holdfast invitation withdraw client/db1/local"})
     static final class Withdraw extends ApiCommand {
         @Parameters(
@@ -74,14 +74,14 @@ final class InvitationCommand {
                                     new CliException(
                                             ExitCode.FAILED,
                                             "There is no invitation " + name + ".",
-                                            "If it was used, revoke who has joined. See: holdfast invitation list."));
+                                            "If it was used, revoke whoever joined. See: holdfast invitation list."));
             output.saved(
                     cluster.write(api -> api.deleteResource(found.id())),
                     "Invitation "
                             + name
                             + " is withdrawn."
                             + (Invitation.of(found.toResource()).isTaken()
-                                    ? " Somebody had taken it, and stays in until he is revoked."
+                                    ? " It was already used: whoever joined keeps access until revoked."
                                     : ""));
             return ExitCode.DONE;
         }

@@ -127,7 +127,7 @@ final class InvitationIssuer {
             return join.stream().map(JoinCommandLine::text).collect(Collectors.joining())
                     + (Invitation.agentArchive().isPresent()
                             ? ""
-                            : "This installation has no packed agent to hand out: install the agent there first. From a checkout, end the line in: holdfast join\n");
+                            : "This installation has no agent archive to serve: install the agent there first. From a checkout, end the command with: holdfast join\n");
         }
     }
 

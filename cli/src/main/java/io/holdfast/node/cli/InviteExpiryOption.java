@@ -11,7 +11,7 @@ final class InviteExpiryOption {
     @Option(
             names = "--valid",
             paramLabel = "TIME",
-            description = "For how long the line works, as in 30m; at most 7d. Default: 4h.")
+            description = "Validity of the join command, as in 30m; at most 7d. Default: 4h.")
     private String valid = "4h";
 
     /** What was given. */
@@ -20,7 +20,7 @@ final class InviteExpiryOption {
         if (!time.isPositive() || time.compareTo(LONGEST) > 0) {
             throw new CliException(
                     ExitCode.USAGE,
-                    "A line cannot work for " + valid + ".",
+                    "A join command cannot be valid for " + valid + ".",
                     "Give --valid a time of at most 7d.");
         }
         return time;

@@ -28,7 +28,7 @@ import picocli.CommandLine.Parameters;
 /** A job as what it is: a pair of an input and an output. */
 @Command(
         name = "job",
-        description = "A job as what it is: an input that is read, and an output that is written.",
+        description = "Low-level jobs, defined by an input and an output identifier.",
         subcommands = JobCommand.Run.class,
         footer = {"", "Example: holdfast job run INPUT OUTPUT"})
 final class JobCommand {
@@ -37,8 +37,8 @@ final class JobCommand {
             name = "run",
             description = {
                 "Start a job from two identifiers, as 'jobs ID' shows those of any other.",
-                "A client's folder into a device is a backup; a data piece into a client's folder"
-                        + " is a restore.",
+                "A client's folder into a device is a backup;"
+                        + " a backup into a client's folder is a restore.",
                 "The first parameter names a method, as READ:postgres; READ:snap reads a snapshot."
             },
             footer = {
@@ -55,7 +55,7 @@ final class JobCommand {
         @Parameters(index = "1", paramLabel = "OUTPUT", description = "HOST:PORT?WRITE...?LOCATION")
         private String to = "";
 
-        @Option(names = "--full", description = "Of a backup: read everything.")
+        @Option(names = "--full", description = "For a backup: read every file.")
         private boolean full;
 
         @Option(
@@ -70,8 +70,8 @@ final class JobCommand {
                 names = "--passphrase-file",
                 paramLabel = "FILE",
                 description =
-                        "To restore a piece of another client. First line: the passphrase that opens the"
-                                + " data key. Default: ask.")
+                        "To restore a backup of another client. First line:"
+                                + " the passphrase that opens the data key. Default: ask.")
         private @Nullable Path passphraseFile;
 
         @Override
@@ -131,7 +131,7 @@ final class JobCommand {
                             ExitCode.USAGE,
                             "A backup of client "
                                     + client.name()
-                                    + " would not follow the parameter '"
+                                    + " does not support the parameter '"
                                     + name
                                     + "'; nothing was started.",
                             "Write HOST:PORT?READ?FOLDER, with snap, device:NAME or IP:HOST at most. All else is the client's: holdfast client set --help.");
@@ -182,7 +182,7 @@ final class JobCommand {
                     && !place.params().stream().allMatch(p -> name(p).equals("files"))) {
                 throw new CliException(
                         ExitCode.USAGE,
-                        "A restore of files would not follow the parameter '"
+                        "A restore of files does not support the parameter '"
                                 + name(place.params().getLast())
                                 + "'; nothing was started.",
                         "Write HOST:PORT?WRITE?FOLDER, with any of from:PATH, include:PATH, overwrite, dry-run and numeric-owners.");
@@ -214,7 +214,7 @@ final class JobCommand {
                     .noneMatch(at -> Identifier.parse(at).endpoint().equals(input.endpoint()))) {
                 throw new CliException(
                         ExitCode.FAILED,
-                        "Piece "
+                        "Backup "
                                 + piece.piece()
                                 + " is not kept at "
                                 + input.endpoint()

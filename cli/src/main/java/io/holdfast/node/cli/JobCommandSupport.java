@@ -76,9 +76,9 @@ final class JobCommandSupport {
                                 started.kind()
                                         + " job "
                                         + started.id()
-                                        + " goes on without this command. Look: holdfast jobs "
+                                        + " continues without this command. Check: holdfast jobs "
                                         + started.id()
-                                        + "; to end it, too: holdfast jobs "
+                                        + "; to cancel it: holdfast jobs "
                                         + started.id()
                                         + " --cancel")) {
             while (job.state() == JobView.State.OPEN || goesOn(job, heard)) {
@@ -169,7 +169,7 @@ final class JobCommandSupport {
                                 + job.clientName()
                                 + "  complete, waiting for "
                                 + wanted(job, level).word()
-                                + (job.safety().away() ? "  the other site is away" : "")
+                                + (job.safety().away() ? "  the other site is unreachable" : "")
                                 + CliFormat.atRisk(job.safety().rpoAtRisk()));
                 long asked = System.nanoTime();
                 try {
@@ -230,7 +230,7 @@ final class JobCommandSupport {
         return new ApiException(
                 ApiException.Kind.UNKNOWN,
                 "The outcome of " + job.kind() + " job " + job.id() + " is not known: " + why,
-                "It goes on without this command. Look later: holdfast jobs " + job.id() + ".",
+                "It continues without this command. Check later: holdfast jobs " + job.id() + ".",
                 job.epoch(),
                 null,
                 cause);
@@ -279,10 +279,10 @@ final class JobCommandSupport {
             line(text, "piece", piece.toString());
         }
         if (job.continues() != null) {
-            line(text, "goes on", "with job " + job.continues() + ", which was checkpointed");
+            line(text, "continues", "with job " + job.continues() + ", which was checkpointed");
         }
         if (job.continuedBy() != null) {
-            line(text, "goes on", "as job " + job.continuedBy());
+            line(text, "continues", "as job " + job.continuedBy());
         }
         line(text, "started", CliFormat.time(job.started()) + "  epoch " + job.epoch());
         boolean backup = job.kind().equals("backup");
@@ -296,13 +296,13 @@ final class JobCommandSupport {
                                         ? " (" + CliFormat.count(p.filesUnchanged()) + " unchanged)"
                                         : ", and "
                                                 + CliFormat.count(p.filesUnchanged())
-                                                + " stay as they are"));
+                                                + " unchanged"));
         if (backup) {
             line(
                     text,
                     "bytes",
                     CliFormat.bytes(p.sourceBytes())
-                            + " protected, "
+                            + " backed up, "
                             + CliFormat.bytes(p.bytesRead())
                             + " read, "
                             + CliFormat.bytes(p.bytesNew())
@@ -400,7 +400,9 @@ final class JobCommandSupport {
         if (job.state() != JobView.State.CHECKPOINTED || !job.kind().equals("backup")) {
             return "";
         }
-        return job.continuedBy() == null ? ", will go on" : ", goes on as " + job.continuedBy();
+        return job.continuedBy() == null
+                ? ", will continue"
+                : ", continues as " + job.continuedBy();
     }
 
     private static void identifier(StringBuilder text, String name, IdentifierView identifier) {

@@ -32,7 +32,7 @@ final class JobsCommand extends ApiCommand {
             names = "--limit",
             paramLabel = "N",
             defaultValue = "20",
-            description = "Newest so many. Default: ${DEFAULT-VALUE}.")
+            description = "Maximum number of jobs. Default: ${DEFAULT-VALUE}.")
     private int limit;
 
     @Option(names = "--cancel", description = "With ID: ask the job to stop.")
@@ -56,8 +56,16 @@ final class JobsCommand extends ApiCommand {
                 cluster.read(api -> api.jobs(new Requests.JobFilter(client, state, limit)));
         CliFormat.Table table =
                 new CliFormat.Table(
-                        "JOB", "KIND", "CLIENT", "STATE", "STARTED", ">TIME", ">READ", ">STORED",
-                        "SAFETY", "RECORD");
+                        "JOB",
+                        "KIND",
+                        "CLIENT",
+                        "STATE",
+                        "STARTED",
+                        ">TIME",
+                        ">READ",
+                        ">STORED",
+                        "SAFETY",
+                        "METADATA");
         for (JobView job : jobs) {
             String level = job.level();
             table.row(

@@ -27,7 +27,7 @@ import picocli.CommandLine.Spec;
         name = "join",
         description = {
             "Join a cluster with a one-time token, as the node, operator or agent that it invites.",
-            "Keys are made here, and stay here. What broke off can be repeated on this machine."
+            "Keys are generated locally and never leave this machine. An interrupted join can be repeated here."
         },
         footer = {"", "Example: holdfast join --token-file token.txt"})
 final class JoinCommand implements Callable<Integer> {
@@ -48,7 +48,7 @@ final class JoinCommand implements Callable<Integer> {
                     "A node is written to DIR/nodes/ID (default: /srv/holdfast), an operator to DIR (~/.config/holdfast), an agent to DIR/NAME (/var/lib/holdfast-agent).")
     private @Nullable Path dir;
 
-    @Option(names = "--no-start", description = "Of an agent: only write its folder.")
+    @Option(names = "--no-start", description = "For an agent: only write its folder.")
     private boolean noStart;
 
     @Option(names = "--json", description = "Print one JSON value on stdout.")
@@ -115,7 +115,7 @@ final class JoinCommand implements Callable<Integer> {
 
     private static String next(Path folder, NodeConfig node) {
         if (Files.notExists(node.roleFile())) {
-            return "It has lost what it had promised. Before it starts: holdfast readmit --config "
+            return "It has lost its voting state. Before it starts: holdfast readmit --config "
                     + node.file();
         }
         boolean again = Files.exists(node.data().resolve("raft"));

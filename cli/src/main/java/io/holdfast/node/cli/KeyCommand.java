@@ -24,7 +24,7 @@ import picocli.CommandLine.Parameters;
 /** The keys of dedup domains. No command shows a secret, sealed or not. */
 @Command(
         name = "key",
-        description = "Keys of dedup domains: what clients of one key share is stored once.",
+        description = "Keys of dedup domains: clients with the same key share deduplicated data.",
         subcommands = {
             KeyCommand.Add.class,
             KeyCommand.Listing.class,
@@ -163,7 +163,7 @@ final class KeyCommand {
             if (keys.contains(name)) {
                 throw new CliException(
                         ExitCode.FAILED,
-                        "There is a key " + name + " already; nothing was changed.",
+                        "Key " + name + " already exists; nothing was changed.",
                         "Choose another name.");
             }
             Saved<ResourceView> saved = make(cluster, name, passphrase);
@@ -172,7 +172,7 @@ final class KeyCommand {
                     saved.with(new Shown(name, domain, List.of(), true)),
                     "Key "
                             + name
-                            + " is made. Give it to a client with --domain-key "
+                            + " is created. Give it to a client with --domain-key "
                             + name
                             + ", in client add or client set.");
         }
@@ -213,7 +213,7 @@ final class KeyCommand {
     /** Tries the passphrase. */
     @Command(
             name = "check",
-            description = "Try the passphrase on every key, before the day it is needed.",
+            description = "Check that the passphrase opens every key.",
             footer = {"", "Example: holdfast key check --passphrase-file passphrase.txt"})
     static final class Check extends WithPassphrase {
         @Override
@@ -221,7 +221,7 @@ final class KeyCommand {
                 ClusterClient cluster, CommandOutput output, List<String> keys, char[] passphrase) {
             if (keys.isEmpty()) {
                 throw new CliException(
-                        ExitCode.FAILED, "There is no key to try it on.", "See: holdfast status.");
+                        ExitCode.FAILED, "There are no keys to check.", "See: holdfast status.");
             }
             output.result(keys, "The passphrase opens every key: " + String.join(", ", keys));
         }
@@ -243,7 +243,7 @@ final class KeyCommand {
             if (name.equals(ClusterInit.DOMAIN_KEY)) {
                 throw new CliException(
                         ExitCode.REFUSED,
-                        "Key " + name + " stays: every client that names no other gets it.",
+                        "Key " + name + " cannot be removed: it is the default for clients.",
                         "");
             }
             output.saved(cluster.write(api -> api.deleteResource(id)), "Removed: key " + name);

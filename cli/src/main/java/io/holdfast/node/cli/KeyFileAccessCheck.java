@@ -50,7 +50,7 @@ final class KeyFileAccessCheck {
         Set<PosixFilePermission> mode = Files.getPosixFilePermissions(key);
         String mend = "chown %s %s && chmod 600 %s".formatted(node.getName(), key, key);
         if (mode.contains(PosixFilePermission.OTHERS_READ)) {
-            return Optional.of("Every user of this machine may read the key. To end that: " + mend);
+            return Optional.of("Every user of this machine may read the key. To fix that: " + mend);
         }
         if (node.getName().equals("root")
                 || node.equals(Files.getOwner(key))

@@ -6,7 +6,7 @@ import picocli.CommandLine.Command;
 /** Shows what the newest failover may have lost. */
 @Command(
         name = "loss-ledger",
-        description = "Show what was acknowledged at a lost site and is not known to be here.",
+        description = "List the jobs of a lost site that may not have reached this one.",
         footer = {"", "Example: holdfast loss-ledger"})
 final class LossLedgerCommand extends ApiCommand {
     @Override

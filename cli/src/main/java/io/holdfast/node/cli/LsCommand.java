@@ -16,7 +16,7 @@ import picocli.CommandLine.Parameters;
 @Command(
         name = "ls",
         description =
-                "List what is in a data piece. An agent opens it: servers have no keys to names.",
+                "List the files in a backup. File names are encrypted, so an agent reads them.",
         footer = {
             "",
             "Example: holdfast ls db1:/etc --at yesterday",
@@ -24,7 +24,7 @@ import picocli.CommandLine.Parameters;
             "         holdfast ls 0192... -r --via other --passphrase-file passphrase.txt"
         })
 final class LsCommand extends ApiCommand {
-    @Parameters(index = "0", paramLabel = "PIECE", description = BackupSelector.HELP)
+    @Parameters(index = "0", paramLabel = "BACKUP", description = BackupSelector.HELP)
     private String what = "";
 
     @Option(
@@ -38,24 +38,24 @@ final class LsCommand extends ApiCommand {
             arity = "0..1",
             paramLabel = "PATH",
             defaultValue = "",
-            description = "Below the piece's root. Default: the root.")
+            description = "Below the backup's root. Default: the root.")
     private String below = "";
 
-    @Option(names = "-r", description = "Everything below, not one level.")
+    @Option(names = "-r", description = "List recursively.")
     private boolean recursive;
 
     @Option(
             names = "--via",
             paramLabel = "CLIENT",
-            description = "Whose agent opens it. Default: the piece's own client.")
+            description = "Whose agent opens it. Default: the backup's own client.")
     private @Nullable String via;
 
     @Option(
             names = "--passphrase-file",
             paramLabel = "FILE",
             description =
-                    "For a piece of another client. First line: the passphrase that opens the"
-                            + " data key. Default: ask.")
+                    "For a backup of another client. First line: the"
+                            + " passphrase that opens the data key. Default: ask.")
     private @Nullable Path passphraseFile;
 
     @Override
@@ -75,7 +75,7 @@ final class LsCommand extends ApiCommand {
                         api -> api.ls(new Requests.Listing(piece, path, recursive, via, grant)));
         StringBuilder text = new StringBuilder();
         if (entries.isEmpty()) {
-            text.append(path.isEmpty() ? "The piece is empty." : "Nothing below " + path + ".");
+            text.append(path.isEmpty() ? "The backup is empty." : "Nothing below " + path + ".");
         } else {
             CliFormat.Table table =
                     new CliFormat.Table("MODE", ">UID", ">GID", ">SIZE", "MODIFIED", "PATH");

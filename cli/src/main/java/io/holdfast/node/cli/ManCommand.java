@@ -31,7 +31,7 @@ final class ManCommand implements Callable<Integer> {
     @Parameters(
             arity = "0..*",
             paramLabel = "COMMAND",
-            description = "Whose page; without one, that of holdfast itself.")
+            description = "The command. Default: holdfast itself.")
     private List<String> words = List.of();
 
     @Option(names = "--dir", paramLabel = "DIR", description = "Write all pages into this folder.")

@@ -19,7 +19,7 @@ final class MemberIssuerOptions {
     @Option(
             names = "--cluster-dir",
             paramLabel = "DIR",
-            description = "The folder with the issuer in ca. Default: as the context says.")
+            description = "The folder with the issuer in ca. Default: from the context.")
     private @Nullable Path clusterDir;
 
     @Option(
@@ -45,7 +45,7 @@ final class MemberIssuerOptions {
         if (!Files.isDirectory(folder)) {
             throw new CliException(
                     ExitCode.FAILED,
-                    "There is no issuer of members in " + folder + ".",
+                    "There is no issuing CA in " + folder + ".",
                     "Name the folder that init or operator add made with --cluster-dir.");
         }
         char[] passphrase = PassphraseReader.read(passphraseFile, false);

@@ -31,7 +31,7 @@ import picocli.CommandLine.Parameters;
 /** The method repository: what it has, and which agent has what. */
 @Command(
         name = "method",
-        description = "Methods as signed packages: the repository, and what is pushed to clients.",
+        description = "Backup methods: signed plugin packages and their rollout to clients.",
         subcommands = {
             MethodCommand.Listing.class,
             MethodCommand.Show.class,
@@ -89,7 +89,7 @@ final class MethodCommand {
         String note() {
             return silent.isEmpty()
                     ? ""
-                    : "! No answer of node "
+                    : "! No answer from node "
                             + String.join(", ", silent)
                             + ": nothing is known of its packages and agents.\n";
         }
@@ -136,7 +136,7 @@ final class MethodCommand {
                             .filter(c -> c.problem() != null)
                             .count();
             if (behind > 0) {
-                problems.add("agents that are behind, or silent: " + behind);
+                problems.add("agents outdated or unreachable: " + behind);
             }
             return of(rollout, List.copyOf(problems));
         }
@@ -305,7 +305,7 @@ final class MethodCommand {
             name = "push",
             description = {
                 "Ask a client's agents for their methods now, at both sites, and push what is missing or older.",
-                "The cluster does the same by itself: before each job, after each change, and every hour."
+                "The cluster does the same automatically: before each job, after each change, and every hour."
             },
             footer = {"", "Example: holdfast method push db1"})
     static final class Push extends ApiCommand {
@@ -315,7 +315,7 @@ final class MethodCommand {
         @Option(
                 names = "--method",
                 paramLabel = "METHOD",
-                description = "Just this one, also where the client has no use for it yet.")
+                description = "Only this method, even if the client does not use it yet.")
         private @Nullable String method;
 
         @Override

@@ -50,9 +50,9 @@ final class MethodEditCommands {
                 + ".\n"
                 + (rollout.next().isEmpty()
                         ? ""
-                        : "See how it goes: holdfast method show "
+                        : "Check progress: holdfast method show "
                                 + rollout.name()
-                                + "\nThen give it to all: holdfast method rollout "
+                                + "\nThen roll it out to all: holdfast method rollout "
                                 + rollout.name()
                                 + "\n");
     }
@@ -87,7 +87,8 @@ final class MethodEditCommands {
         @Option(
                 names = "--percent",
                 paramLabel = "N",
-                description = "Of its clients, rounded up, that get a newer version at once.")
+                description =
+                        "Percentage of clients, rounded up, that get a newer version immediately.")
         private @Nullable Integer percent;
 
         @Override
@@ -112,7 +113,7 @@ final class MethodEditCommands {
                             + manifest.title()
                             + " of "
                             + manifest.vendor()
-                            + ". It may touch: "
+                            + ". It may access: "
                             + manifest.reach()
                             + ".\n"
                             + text(rollout)
@@ -250,7 +251,7 @@ final class MethodEditCommands {
                 if (next <= offset) {
                     throw new ApiException(
                             ApiException.Kind.FAILED,
-                            "Node " + id + " keeps no more of the package",
+                            "Node " + id + " stopped accepting the package",
                             "Repeat it");
                 }
                 offset = next;
@@ -261,7 +262,7 @@ final class MethodEditCommands {
     /** Widens a roll-out. */
     @Command(
             name = "rollout",
-            description = "Give a newer version to more clients, or to all. Who has it keeps it.",
+            description = "Roll out a newer version to more clients. Clients that have it keep it.",
             footer = {
                 "",
                 "Example: holdfast method rollout tar --percent 25",
@@ -275,13 +276,13 @@ final class MethodEditCommands {
                 index = "1",
                 arity = "0..1",
                 paramLabel = "VERSION",
-                description = "Default: the newest that is handed out.")
+                description = "Default: the newest that is rolled out.")
         private @Nullable String version;
 
         @Option(
                 names = "--percent",
                 paramLabel = "N",
-                description = "Of its clients, rounded up. Default: 100.")
+                description = "Percentage of clients, rounded up. Default: 100.")
         private int percent = 100;
 
         @Override
@@ -297,7 +298,7 @@ final class MethodEditCommands {
                                     .orElseThrow(() ->
                                             new CliException(
                                                     ExitCode.USAGE,
-                                                    "No version of " + name + " is handed out.",
+                                                    "No version of " + name + " is rolled out.",
                                                     "Name one of " + rollout.versions() + "."));
             if (!isAbove(wanted, rollout.current())) {
                 throw new CliException(
@@ -317,7 +318,7 @@ final class MethodEditCommands {
     @Command(
             name = "rollback",
             description =
-                    "Withdraw the newest version, and take every client back. Without this, agents refuse a lower version.",
+                    "Withdraw the newest version, and roll every client back. Without this, agents refuse a lower version.",
             footer = {"", "Example: holdfast method rollback tar"})
     static final class RollBack extends ApiCommand {
         @Parameters(index = "0", paramLabel = "METHOD", description = "Its name.")
@@ -327,7 +328,7 @@ final class MethodEditCommands {
                 index = "1",
                 arity = "0..1",
                 paramLabel = "VERSION",
-                description = "Back to this one. Default: the one before.")
+                description = "The version to return to. Default: the one before.")
         private @Nullable String version;
 
         @Override
@@ -345,14 +346,14 @@ final class MethodEditCommands {
             if (to.filter(v -> isAbove(v, rollout.current())).isPresent()) {
                 throw new CliException(
                         ExitCode.REFUSED,
-                        "Version " + to.get() + " of " + name + " is no step back.",
-                        "To go on: holdfast method rollout " + name + " VERSION");
+                        "Version " + to.get() + " of " + name + " is not an earlier version.",
+                        "To upgrade: holdfast method rollout " + name + " VERSION");
             }
             return say(
                     repository,
                     rollout.rolledBack(to),
                     output,
-                    to.isEmpty() ? "Agents go back to what was installed by hand.\n" : "");
+                    to.isEmpty() ? "Agents go back to what was installed manually.\n" : "");
         }
     }
 
@@ -360,7 +361,7 @@ final class MethodEditCommands {
     @Command(
             name = "remove",
             description =
-                    "Remove a version that is not handed out; or a whole method, also from the clients.",
+                    "Remove a version that is not rolled out; or a whole method, also from the clients.",
             footer = {"", "Example: holdfast method remove tar 1.0"})
     static final class Remove extends ApiCommand {
         @Parameters(index = "0", paramLabel = "METHOD", description = "Its name.")
@@ -387,7 +388,7 @@ final class MethodEditCommands {
                                 + name
                                 + ". "
                                 + (EVERYWHERE.contains(name)
-                                        ? "It goes on with what was installed by hand."
+                                        ? "It continues with what was installed manually."
                                         : "Clients whose backups need it: "
                                                 + repository.users(name).size()
                                                 + ". Its old backups can then be restored only as files."),
@@ -400,7 +401,7 @@ final class MethodEditCommands {
             if (!rest.current().equals(rollout.current()) || !rest.next().equals(rollout.next())) {
                 throw new CliException(
                         ExitCode.REFUSED,
-                        "Version " + gone + " of " + name + " is handed out.",
+                        "Version " + gone + " of " + name + " is rolled out.",
                         "First: holdfast method rollback " + name);
             }
             return say(repository, rest, output, "Version " + gone + " is removed.\n");

@@ -78,7 +78,11 @@ final class MethodRepository {
         if (entry.signer().isEmpty()) {
             throw new CliException(
                     ExitCode.REFUSED,
-                    "What is said of method " + name + " counts no more: " + entry.problem() + ".",
+                    "The repository entry of method "
+                            + name
+                            + " is no longer valid: "
+                            + entry.problem()
+                            + ".",
                     "Add its packages again: holdfast method add FILE");
         }
         return (MethodRollout) entry.statement();
@@ -118,7 +122,7 @@ final class MethodRepository {
         if (percent < 1 || percent > 100) {
             throw new CliException(
                     ExitCode.USAGE,
-                    percent + " is no part of the clients.",
+                    percent + " is not a valid percentage.",
                     "Give --percent 1 to 100.");
         }
         return rollout.staged(

@@ -22,8 +22,7 @@ import picocli.CommandLine.Parameters;
 /** Nodes: which there are, and who of them is trusted. */
 @Command(
         name = "node",
-        description =
-                "Nodes: list them, add or remove a storage node, refuse a stolen one, and enrol it anew.",
+        description = "Nodes: list, add, remove, revoke and re-enrol them.",
         subcommands = {
             NodeCommand.Listing.class,
             NodeCommand.Show.class,
@@ -84,7 +83,7 @@ final class NodeCommand {
     /** Shows a node. */
     @Command(
             name = "show",
-            description = "Show a node, its certificates, and what of it needs somebody.",
+            description = "Show a node, its certificates and its problems.",
             footer = {"", "Example: holdfast node show d1"})
     static final class Show extends ApiCommand {
         @Parameters(index = "0", paramLabel = "NODE", description = "See: holdfast node list.")
@@ -124,7 +123,7 @@ final class NodeCommand {
                         + " every role, and every agent's certificate that it issued. Those agents are"
                         + " renewed by the other nodes of their site; a site without another node"
                         + " needs: client enrol.",
-                "Where it leads, move the cluster first: holdfast switchover, or failover."
+                "If it is the leader, move the cluster first: holdfast switchover, or failover."
             },
             footer = {"", "Example: holdfast node revoke l2 --reason 'disk was stolen'"})
     static final class Revoke extends ApiCommand {
@@ -150,7 +149,7 @@ final class NodeCommand {
     @Command(
             name = "enrol",
             description =
-                    "Print the line with which a node makes itself new keys: after it was revoked, on a new machine, or when its first line has expired.",
+                    "Print a join command that gives a node new keys: after a revocation, on a new machine, or when its invitation has expired.",
             footer = {"", "Example: holdfast node enrol l2 --passphrase-file passphrase.txt"})
     static final class Enrol extends ApiCommand {
         @Parameters(index = "0", paramLabel = "NODE", description = "See: holdfast status.")
@@ -193,8 +192,7 @@ final class NodeCommand {
                 throw new CliException(
                         ExitCode.FAILED,
                         "There is no file " + file + ".",
-                        "Name the folder that init made with --cluster-dir; it has the nodes'"
-                                + " folders.");
+                        "Name the folder created by init with --cluster-dir; it has the nodes' folders.");
             }
             List<Path> written =
                     new NodeEnrolment(
@@ -206,9 +204,7 @@ final class NodeCommand {
                     written.stream().map(Path::toString).toList(),
                     "Node "
                             + node
-                            + " has new keys. Bring these folders to its machine, and start it"
-                            + " again:\n"
-                            + "  "
+                            + " has new keys. Copy these folders to its machine, and start it again:\n  "
                             + String.join("\n  ", written.stream().map(Path::toString).toList())
                             + "\n");
             return ExitCode.DONE;

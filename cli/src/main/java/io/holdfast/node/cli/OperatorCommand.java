@@ -35,7 +35,7 @@ import picocli.CommandLine.Parameters;
 /** Operators: who may command this cluster. */
 @Command(
         name = "operator",
-        description = "Operators: who may command this cluster.",
+        description = "Operators: who may use the command line on this cluster.",
         subcommands = {
             OperatorCommand.Add.class,
             OperatorRecoverCommand.class,
@@ -80,20 +80,23 @@ final class OperatorCommand {
     @Command(
             name = "add",
             description =
-                    "Make another operator: print the line with which that person makes a key, and gets a context; an administrator also the sealed issuer. Give it to that person alone.",
+                    "Add an operator and print a join command, for that person only. It creates a key and a context; administrators also get the encrypted issuing CA.",
             footer = {
                 "",
                 "Example: holdfast operator add ada --passphrase-file passphrase.txt",
                 "         holdfast operator add bob --role restore-operator:group=web"
             })
     static final class Add extends ApiCommand {
-        @Parameters(index = "0", paramLabel = "NAME", description = "Stands in the audit.")
+        @Parameters(
+                index = "0",
+                paramLabel = "NAME",
+                description = "The name shown in the audit log.")
         private String name = "";
 
         @Option(
                 names = "--folder",
                 paramLabel = "DIR",
-                description = "Write it all into this new folder instead, to be carried there.")
+                description = "Write the keys and context to this new folder instead.")
         private @Nullable Path folder;
 
         @Option(
@@ -121,7 +124,7 @@ final class OperatorCommand {
                     && inviting.untaken(subject).isEmpty()) {
                 throw new CliException(
                         ExitCode.FAILED,
-                        "There is an operator " + name + " already.",
+                        "Operator " + name + " already exists.",
                         "Choose another name, or revoke that one first: holdfast operator revoke "
                                 + name);
             }
@@ -129,7 +132,7 @@ final class OperatorCommand {
                     .anyMatch(account -> account.name().equals(name))) {
                 throw new CliException(
                         ExitCode.FAILED,
-                        "A user or a token is called " + name + " already.",
+                        "A user or token named " + name + " already exists.",
                         "Choose another name.");
             }
             Path dir = members.clusterDir(context.clusterDir());
@@ -170,7 +173,7 @@ final class OperatorCommand {
                     saved.with(result),
                     "Operator "
                             + name
-                            + " is made. Give this folder to that person, and delete it here: "
+                            + " is created. Give this folder to that person, and delete it here: "
                             + home
                             + "\nIn it: export HOLDFAST_CONTEXT=\"$PWD/"
                             + file.getFileName()

@@ -31,8 +31,8 @@ import picocli.CommandLine.Spec;
 @Command(
         name = "recover",
         description = {
-            "Become an operator with the passphrase alone, on a node that runs: when every operator's folder is lost.",
-            "While no site is active, nobody can list the new operator: then it lasts for a day."
+            "Regain operator access with the passphrase, on a running node, when all contexts are lost.",
+            "While no site is active, the new operator cannot be registered and is valid for one day."
         },
         footer = {
             "",
@@ -43,7 +43,7 @@ final class OperatorRecoverCommand implements Callable<Integer> {
 
     @Spec private CommandSpec spec = CommandSpec.create();
 
-    @Parameters(index = "0", paramLabel = "NAME", description = "Stands in the audit.")
+    @Parameters(index = "0", paramLabel = "NAME", description = "The name shown in the audit log.")
     private String name = "";
 
     @Option(
@@ -132,7 +132,7 @@ final class OperatorRecoverCommand implements Callable<Integer> {
                         + until
                         + (listed
                                 ? ". Revoke those whose folders are lost; see: holdfast operator list\n"
-                                : ". Repeat this command once a site is active, to stay one.\n")
+                                : ". Repeat this command once a site is active, to keep access.\n")
                         + CommonOptions.howToUse(context));
     }
 
@@ -149,7 +149,7 @@ final class OperatorRecoverCommand implements Callable<Integer> {
                             credentials.chain().getFirst());
             return true;
         } catch (ApiException e) {
-            output.note("The cluster cannot list an operator now. " + e.getMessage());
+            output.note("The cluster cannot register an operator now. " + e.getMessage());
             return false;
         }
     }

@@ -54,7 +54,7 @@ final class OwnerCommand {
     @Command(
             name = "systems",
             description =
-                    "List the clients with the people who answer for them, and whether these have certified a restore.",
+                    "List the clients with their owners, and whether these have certified a restore.",
             footer = {"", "Example: holdfast owner systems --orphaned"})
     static final class Systems extends ApiCommand {
         @Option(
@@ -101,7 +101,7 @@ final class OwnerCommand {
     @Command(
             name = "verdicts",
             description =
-                    "Show what the owners of a client have said of its restore tests; with --json, their signatures.",
+                    "Show the owners' verdicts on a client's restore tests; with --json, their signatures.",
             footer = {"", "Example: holdfast owner verdicts payroll --json"})
     static final class Verdicts extends ApiCommand {
         @Parameters(index = "0", paramLabel = "CLIENT", description = "Its name or id.")
@@ -148,7 +148,7 @@ final class OwnerCommand {
                     "Show what the owners of a client have written to the backup team, and answer them.",
             footer = {
                 "",
-                "Example: holdfast owner messages payroll --answer 'The rights are mended. Please test again.'"
+                "Example: holdfast owner messages payroll --answer 'The permissions are fixed. Please test again.'"
             })
     static final class Messages extends ApiCommand {
         @Parameters(index = "0", paramLabel = "CLIENT", description = "Its name or id.")
@@ -158,7 +158,7 @@ final class OwnerCommand {
                 names = "--answer",
                 paramLabel = "TEXT",
                 description =
-                        "Is added first. Its owners see it in the portal, and are told of it.")
+                        "Post this reply first. The owners see it in the portal and are notified.")
         private @Nullable String answer;
 
         @Override
@@ -184,8 +184,7 @@ final class OwnerCommand {
                             CliFormat.time(message.at()),
                             message.by() + (message.ofOwner() ? " (owner)" : ""),
                             LogSanitizer.of(message.text())));
-            String shown =
-                    all.isEmpty() ? "Nobody has written about " + client + "." : table.toString();
+            String shown = all.isEmpty() ? "No messages about " + client + "." : table.toString();
             saved.ifPresentOrElse(
                     done -> output.saved(done.with(all), shown), () -> output.result(all, shown));
             return ExitCode.DONE;
@@ -197,7 +196,7 @@ final class OwnerCommand {
             name = "permit",
             description = {
                 "Let an owner restore the backups of each of its clients onto the others, for two years. Needs the passphrase.",
-                "Repeat it when the owner gets or loses a client, and after a client was enrolled anew."
+                "Repeat it when the owner gets or loses a client, and after a client was re-enrolled."
             },
             footer = {"", "Example: holdfast owner permit finance"})
     static final class Permit extends ApiCommand {
@@ -223,7 +222,7 @@ final class OwnerCommand {
                 throws IOException, CertificateException {
             if (all == (name != null)) {
                 throw new CliException(
-                        ExitCode.USAGE, "Whose permit?", "Name an owner, or give --all.");
+                        ExitCode.USAGE, "Missing owner.", "Name an owner, or give --all.");
             }
             Map<String, List<Resource>> clients =
                     cluster.read(api -> api.resources(Resource.Type.CLIENT.word())).stream()

@@ -76,8 +76,7 @@ final class PassphraseReader {
             throw new CliException(
                     ExitCode.USAGE,
                     "There is no passphrase file " + file + ".",
-                    "Write one whose first line is the passphrase, or leave the option out to be"
-                            + " asked.");
+                    "Write one whose first line is the passphrase, or omit the option to be asked.");
         }
         if (Files.size(file) > MAX_BYTES) {
             throw new CliException(

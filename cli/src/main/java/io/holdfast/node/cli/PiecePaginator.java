@@ -70,8 +70,8 @@ final class PiecePaginator {
                 && next.getLast().backupTime().micros() >= oldest.micros()) {
             throw new CliException(
                     ExitCode.FAILED,
-                    "The node does not list the data pieces before " + CliFormat.time(oldest) + ".",
-                    "Upgrade it, or name a piece by all of its id.");
+                    "The node does not list the backups before " + CliFormat.time(oldest) + ".",
+                    "Upgrade it, or name a backup by its full id.");
         }
         return next;
     }

@@ -14,9 +14,10 @@ import picocli.CommandLine.Option;
 
 /** Shows the catalog. */
 @Command(
-        name = "pieces",
-        description = "Show the catalog: data pieces that can be restored, newest first.",
-        footer = {"", "Example: holdfast pieces --client crit"})
+        name = "backups",
+        aliases = "pieces",
+        description = "List the backups that can be restored, newest first.",
+        footer = {"", "Example: holdfast backups --client crit"})
 final class PiecesCommand extends ApiCommand {
     @Option(names = "--client", paramLabel = "CLIENT", description = "Only this client's.")
     private @Nullable String client;
@@ -25,7 +26,7 @@ final class PiecesCommand extends ApiCommand {
             names = "--limit",
             paramLabel = "N",
             defaultValue = "50",
-            description = "Newest so many. Default: ${DEFAULT-VALUE}.")
+            description = "Maximum number of jobs. Default: ${DEFAULT-VALUE}.")
     private int limit;
 
     @Override
@@ -42,14 +43,14 @@ final class PiecesCommand extends ApiCommand {
         if (silent.isEmpty() || !pieces.isEmpty() || output.isJson()) {
             show(pieces, output);
         }
-        silent.forEach(who -> output.note("This list may lack pieces. " + who));
+        silent.forEach(who -> output.note("This list may be incomplete. " + who));
         return silent.isEmpty() ? ExitCode.DONE : ExitCode.INCOMPLETE;
     }
 
     private void show(List<PieceView> pieces, CommandOutput output) {
         CliFormat.Table table =
                 new CliFormat.Table(
-                        "PIECE",
+                        "BACKUP",
                         "CLIENT",
                         "TYPE",
                         "BACKED UP",
@@ -90,9 +91,9 @@ final class PiecesCommand extends ApiCommand {
         output.result(
                 pieces,
                 table.isEmpty()
-                        ? "No data pieces"
+                        ? "No backups"
                                 + (client == null ? "" : " of " + client)
-                                + " yet. Make one: holdfast backup CLIENT"
+                                + " yet. Create one: holdfast backup CLIENT"
                         : table.toString());
     }
 }

@@ -29,9 +29,9 @@ final class PitrBackupSelector {
                         .orElseThrow(() ->
                                 new CliException(
                                         ExitCode.USAGE,
-                                        "--until plays the logs of a database, and "
+                                        "--until replays database logs, but "
                                                 + text
-                                                + " is none.",
+                                                + " is not a database.",
                                         "Name one, as db1:mariadb://shop, or choose a backup with --at."));
         if (!newest.isNamedByClient(text)) {
             return newest;

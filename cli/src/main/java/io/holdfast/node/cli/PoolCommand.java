@@ -41,7 +41,7 @@ final class PoolCommand extends ApiCommand {
             converter = DurationOption.Seconds.class,
             defaultValue = "0",
             description =
-                    "Wait so long until every pool is as its device wishes; the exit code says whether it is.")
+                    "How long to wait for all pools to finish rebalancing; the exit code says whether they did.")
     private long waitSeconds;
 
     /**

@@ -35,7 +35,7 @@ import picocli.CommandLine.Parameters;
 /** The data owners' portal: running one, and who is one. */
 @Command(
         name = "portal",
-        description = "Run the data owners' portal until it is told to stop (SIGTERM).",
+        description = "Run the data owners' portal until it is stopped (SIGTERM).",
         subcommands = {
             PortalCommand.Add.class,
             PortalCommand.Listing.class,
@@ -58,7 +58,7 @@ final class PortalCommand implements Callable<Integer> {
             throw new CliException(
                     ExitCode.USAGE,
                     "Which portal? Name its configuration with --config.",
-                    "To make one: holdfast portal add --help");
+                    "To create one: holdfast portal add --help");
         }
         FileAccessCheck.requireReadable(config);
         PortalConfig read = PortalConfig.load(config);
@@ -95,14 +95,14 @@ final class PortalCommand implements Callable<Integer> {
                         new CliException(
                                 ExitCode.FAILED,
                                 "A data owner signs in at a portal, and there is none; nothing was done.",
-                                "Make one first: holdfast portal add --help"));
+                                "Create one first: holdfast portal add --help"));
     }
 
     /** Adds a portal. */
     @Command(
             name = "add",
             description =
-                    "Make the folder of a portal: its key, its certificate for two years, and portal.yml. Needs the passphrase.",
+                    "Create the folder of a portal: its key, its certificate for two years, and portal.yml. Needs the passphrase.",
             footer = {
                 "",
                 "Example: holdfast portal add main --address backups.acme.example --folder portal"
@@ -111,7 +111,8 @@ final class PortalCommand implements Callable<Integer> {
         @Parameters(
                 index = "0",
                 paramLabel = "NAME",
-                description = "Of this portal. Links for new owners lead to the first by name.")
+                description =
+                        "The portal's name. Links for new owners point to the first portal by name.")
         private String name = "";
 
         @Option(
@@ -125,13 +126,13 @@ final class PortalCommand implements Callable<Integer> {
                 names = "--folder",
                 required = true,
                 paramLabel = "DIR",
-                description = "A new one, to be carried to that host.")
+                description = "A new folder, to be copied to that host.")
         private @Nullable Path folder;
 
         @Option(
                 names = "--renew",
                 description =
-                        "The portal is there, and gets a new certificate: put the new folder's identity in the place of its old one, and start it again.")
+                        "Renew an existing portal's certificate: replace its identity folder with the new one, then restart it.")
         private boolean renew;
 
         @Mixin private MemberIssuerOptions members = new MemberIssuerOptions();
@@ -161,7 +162,7 @@ final class PortalCommand implements Callable<Integer> {
             if (old.isPresent() && !renew) {
                 throw new CliException(
                         ExitCode.FAILED,
-                        "There is a portal " + name + " already.",
+                        "Portal " + name + " already exists.",
                         "Choose another name. For a new certificate, add --renew.");
             }
             if (ClusterFolderLayout.isOccupied(home)) {
@@ -217,13 +218,11 @@ final class PortalCommand implements Callable<Integer> {
                                             file.toString()))),
                     "Portal "
                             + name
-                            + " is made, for "
+                            + " is created, for "
                             + address(listed)
                             + (renew
-                                    ? ". Put "
-                                            + home.resolve("identity")
-                                            + " in the place of its old identity"
-                                    : ". Carry its folder to that host")
+                                    ? ". Replace its old identity with " + home.resolve("identity")
+                                    : ". Copy its folder to that host")
                             + ", and start it there: holdfast portal --config "
                             + file
                             + "\n");
@@ -274,7 +273,7 @@ final class PortalCommand implements Callable<Integer> {
                                             "See: holdfast portal list."));
             confirmation.require(
                     cluster.context().name(),
-                    "Portal " + name + " will be refused by every node, for ever.",
+                    "Portal " + name + " will be refused by every node, forever.",
                     output);
             var _ =
                     RevokeSupport.revoke(
@@ -285,7 +284,7 @@ final class PortalCommand implements Callable<Integer> {
                     cluster.write(api -> api.deleteResource(portal.id())),
                     "Portal "
                             + name
-                            + " is revoked. If it was in wrong hands, so are the passwords typed there: holdfast user set NAME --reset");
+                            + " is revoked. If it was compromised, so are the passwords typed there: holdfast user set NAME --reset");
             return ExitCode.DONE;
         }
     }

@@ -21,12 +21,11 @@ import picocli.CommandLine.Option;
 @Command(
         name = "readmit",
         description = {
-            "Admit a node again that does not start because its promise or its role is lost or"
-                    + " damaged. Run it on the node's machine, with the node stopped, and with its disks"
-                    + " mounted: what is only not mounted is not lost.",
-            "The active site must answer, and every other node of the node's own site: one of them may"
-                    + " have counted the lost promise for a new epoch. Where several have lost their"
-                    + " disks, name the others with --lost, and readmit them afterwards."
+            "Readmit a node that cannot start because its voting state is lost or damaged. Run"
+                    + " it on the stopped node's machine. First check that all its disks are mounted.",
+            "The active site must answer, and every other node of the node's own site: one"
+                    + " of them may have counted the lost vote in a failover. Where several have"
+                    + " lost their disks, name the others with --lost, and readmit them afterwards."
         },
         footer = {
             "",
@@ -58,7 +57,7 @@ final class ReadmitCommand extends ApiCommand {
         if (damage.isEmpty()) {
             throw refused(
                     config,
-                    "its promise and its role are whole",
+                    "its voting state is intact",
                     "Start it: holdfast server --config " + file + ".");
         }
         List<ClusterClient.NodeHealth> seen = cluster.look(cluster.context().nodes());
@@ -98,9 +97,9 @@ final class ReadmitCommand extends ApiCommand {
                 result,
                 "Node "
                         + config.node()
-                        + " promises "
+                        + " is readmitted (epoch "
                         + done.promise()
-                        + " and joins "
+                        + ") and joins "
                         + (done.newMember() ? "as a new member" : "with the log it has")
                         + ".\nSet aside: "
                         + String.join(", ", done.setAside().stream().map(Path::toString).toList())
@@ -130,15 +129,14 @@ final class ReadmitCommand extends ApiCommand {
                     throw refused(
                             config,
                             "node " + id + " answers, and --lost says that its disk is lost",
-                            "Leave --lost " + id + " out.");
+                            "Omit --lost " + id + ".");
                 }
                 if (!one.answered() && !lost.contains(id)) {
                     throw refused(
                             config,
                             "node "
                                     + id
-                                    + " of its site does not answer, and may have counted the lost"
-                                    + " promise for a new epoch",
+                                    + " of its site does not answer, and may have counted the lost vote in a failover",
                             "Start node "
                                     + id
                                     + " first; or, if its disk is lost, too, add --lost "

@@ -15,8 +15,8 @@ import picocli.CommandLine.Parameters;
 @Command(
         name = "reconcile",
         description = {
-            "Show what became of a site that returned: merged pieces, settings, catch-up.",
-            "What it had changed is never applied by itself: apply what you want, then sign."
+            "Review a site that returned after a failover: merged backups, changes, catch-up.",
+            "Its configuration changes are never applied automatically: apply what you want, then sign."
         },
         subcommands = {ReconcileCommand.Apply.class, ReconcileCommand.Sign.class},
         footer = {
@@ -37,7 +37,7 @@ final class ReconcileCommand extends ApiCommand {
     @Command(
             name = "apply",
             description = {
-                "Make one change of the returned site here too, or all that are new.",
+                "Apply one change from the returned site, or all of its new resources.",
                 "It is an ordinary write: refused when the resource has changed meanwhile."
             },
             footer = {
@@ -79,7 +79,7 @@ final class ReconcileCommand extends ApiCommand {
                                                 cluster.context().operator()))));
             }
             if (done.isEmpty()) {
-                output.result(List.of(), "Nothing is additive; nothing was changed.");
+                output.result(List.of(), "No new resources to apply; nothing was changed.");
                 return ExitCode.DONE;
             }
             List<ReconcileView.Setting> settings = done.stream().map(Saved::result).toList();
@@ -115,8 +115,8 @@ final class ReconcileCommand extends ApiCommand {
     @Command(
             name = "sign",
             description = {
-                "Sign the report of a return: you have looked at it, and applied what you want.",
-                "Then the way home is free. Nothing is deleted; the report stays readable."
+                "Sign the reconciliation report to confirm that you have reviewed it.",
+                "This allows failback. Nothing is deleted; the report stays readable."
             },
             footer = {"", "Example: holdfast reconcile sign --reason 'kept ours'"})
     static final class Sign extends ApiCommand {
@@ -125,14 +125,14 @@ final class ReconcileCommand extends ApiCommand {
         @Option(
                 names = "--drop-revocations",
                 description =
-                        "Sign although revocations of the returned site are not in force here: for a site that was in wrong hands.")
+                        "Sign although revocations of the returned site are not in force here: for a site that was compromised.")
         private boolean dropsRevocations;
 
         @Override
         int run(ClusterClient cluster, CommandOutput output) {
             ReconcileView before = cluster.read(api -> api.reconcileReport());
             if (!before.needsSignature()) {
-                output.result(before, "Nothing waits for a signature.");
+                output.result(before, "No report needs signing.");
                 return ExitCode.DONE;
             }
             output.note(FailoverPrinter.show(before));
@@ -141,7 +141,7 @@ final class ReconcileCommand extends ApiCommand {
             }
             confirmation.require(
                     cluster.context().name(),
-                    "What is not applied above stays as it is here.",
+                    "Changes not applied above will not take effect here.",
                     output);
             Saved<ReconcileView> after =
                     cluster.write(api ->
@@ -150,7 +150,7 @@ final class ReconcileCommand extends ApiCommand {
                                             cluster.context().operator(),
                                             confirmation.reason(),
                                             dropsRevocations ? true : null)));
-            output.saved(after, "Signed. The way home is free: holdfast switchover --to SITE");
+            output.saved(after, "Signed. You can now fail back: holdfast switchover --to SITE");
             return ExitCode.DONE;
         }
     }

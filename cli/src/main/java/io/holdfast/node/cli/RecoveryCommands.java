@@ -99,11 +99,11 @@ final class RecoveryCommands {
     @Command(
             name = "recover",
             description = {
-                "Make this bare machine a node that was lost, from the MBR and the passphrase.",
+                "Rebuild a lost node on this machine from the Master Backup Record (MBR) and the passphrase.",
                 "",
-                "It needs the lost node's address or host name, and either other nodes that run, or a"
-                        + " store. It writes the folders of the node and of an operator, and says how to start."
-                        + " Exit code 6: recovered, but something is not whole, which it names."
+                "It needs the lost node's address or host name, and either other nodes that"
+                        + " run, or a store. It writes the folders of the node and of an operator, and"
+                        + " says how to start. Exit code 6: recovered, but with problems that are listed."
             },
             footer = {
                 "",
@@ -138,21 +138,22 @@ final class RecoveryCommands {
                 names = "--operator",
                 paramLabel = "NAME",
                 defaultValue = "recovery",
-                description = "Name of the operator who is made. Default: ${DEFAULT-VALUE}.")
+                description = "Name of the operator to create. Default: ${DEFAULT-VALUE}.")
         private String operator = "";
 
         @Option(
                 names = "--lost",
                 paramLabel = "NODE",
-                description = "Another node of this site that is lost for good; may be repeated.")
+                description =
+                        "Another node of this site that is permanently lost; may be repeated.")
         private Set<String> lost = new TreeSet<>();
 
         @Option(
                 names = "--above",
                 paramLabel = "EPOCH",
                 description =
-                        "Go on above this epoch: where the cluster was recovered before, and the"
-                                + " store is a copy from before that.")
+                        "Continue above this epoch (failover counter). Needed if"
+                                + " the store is a copy from before an earlier recovery.")
         private @Nullable String above;
 
         @Mixin private ConfirmationOptions confirmation = new ConfirmationOptions();
@@ -186,11 +187,11 @@ final class RecoveryCommands {
     @Command(
             name = "verify-mbr",
             description = {
-                "Prove in a sandbox that this MBR and this passphrase bring the cluster back.",
+                "Test in a sandbox that a Master Backup Record (MBR) and passphrase can recover the cluster.",
                 "",
-                "It runs on any machine, beside production, and only reads. With --store it proves a"
-                        + " recovery from that store alone; without, from the nodes that run. Exit code 1: it"
-                        + " would not be whole."
+                "It runs on any machine, beside production, and only reads. With"
+                        + " --store it proves a recovery from that store alone; without, from"
+                        + " the nodes that run. Exit code 1: the recovery would be incomplete."
             },
             footer = {
                 "",
@@ -207,8 +208,7 @@ final class RecoveryCommands {
                 paramLabel = "N",
                 defaultValue = "1",
                 description =
-                        "How many of its newest backups are read to the last byte."
-                                + " Default: ${DEFAULT-VALUE}.")
+                        "How many of its newest backups are read in full. Default: ${DEFAULT-VALUE}.")
         private int pieces;
 
         @Override
@@ -233,9 +233,9 @@ final class RecoveryCommands {
     @Command(
             name = "rebuild",
             description = {
-                "Give a catalog the rows that it lacks, from the backups in the store.",
-                "Run it on the node's machine, with the node stopped. It needs no passphrase, and may be"
-                        + " repeated. Exit code 6: some backups are not whole, which it names."
+                "Rebuild missing catalog rows from the backups in the store.",
+                "Run it on the node's machine, with the node stopped. It needs no passphrase,"
+                        + " and may be repeated. Exit code 6: some backups are incomplete; they are listed."
             },
             footer = {
                 "",

@@ -32,16 +32,14 @@ import picocli.CommandLine.Spec;
 @Command(
         name = "rehearse",
         description = {
-            "Play a failover through in a sandbox at the passive site, while production goes on.",
+            "Test a failover in a sandbox at the passive site, without affecting production.",
             "",
-            "The sandbox is a copy of the cluster's record and catalog and a read-only view of the"
-                    + " storage, in a lineage and with epochs that production refuses by type. It"
-                    + " switches the mode, rewrites every identifier, restores samples onto the"
-                    + " clients' systems there into folders that are thrown away, compares every"
-                    + " chunk's hash, and measures how long it took. The report is kept in the resource"
-                    + " DB; the sandbox is removed.",
-            "Exit code 0: passed, or gaps are named; 1: a failover now would not keep what is"
-                    + " promised."
+            "The sandbox is an isolated copy of the cluster state and catalog, with read-only"
+                    + " access to the storage. It fails over, rewrites every identifier, restores"
+                    + " samples to temporary folders on the clients there, verifies every chunk's"
+                    + " hash, and measures the time. The report is kept; the sandbox is removed.",
+            "Exit code 0: passed, possibly with listed gaps;"
+                    + " 1: a failover now would not meet its guarantees."
         },
         subcommands = {
             RehearseCommand.Listing.class,
@@ -60,7 +58,7 @@ final class RehearseCommand extends ApiCommand {
             names = "--pieces",
             paramLabel = "N",
             defaultValue = "3",
-            description = "How many protected data pieces are sampled. Default: ${DEFAULT-VALUE}.")
+            description = "How many protected backups are sampled. Default: ${DEFAULT-VALUE}.")
     private int pieces;
 
     @Override
@@ -88,7 +86,7 @@ final class RehearseCommand extends ApiCommand {
         } catch (JsonProcessingException e) {
             throw new CliException(
                     ExitCode.FAILED,
-                    "Report '" + report.name() + "' is no JSON: " + e.getOriginalMessage(),
+                    "Report '" + report.name() + "' is not valid JSON: " + e.getOriginalMessage(),
                     "See it as text, without --json.");
         }
     }
@@ -147,13 +145,13 @@ final class RehearseCommand extends ApiCommand {
     /** Makes a schedule. */
     @Command(
             name = "schedule",
-            description = "Rehearse by a schedule: the active leader starts it at its times.",
+            description = "Run rehearsals on a schedule.",
             footer = {
                 "",
                 "Example: holdfast rehearse schedule weekly --cron '0 4 * * 0' --zone UTC"
             })
     static final class Schedule extends ApiCommand {
-        @Parameters(index = "0", paramLabel = "NAME", description = "Of the schedule resource.")
+        @Parameters(index = "0", paramLabel = "NAME", description = "The schedule's name.")
         private String name = "";
 
         @Option(
@@ -167,7 +165,7 @@ final class RehearseCommand extends ApiCommand {
                 names = "--zone",
                 paramLabel = "ZONE",
                 defaultValue = "UTC",
-                description = "In which the times are read. Default: ${DEFAULT-VALUE}.")
+                description = "Time zone. Default: ${DEFAULT-VALUE}.")
         private String zone = "";
 
         @Override
@@ -221,7 +219,7 @@ final class RehearseCommand extends ApiCommand {
                     "Not needed any more: every node gets its certificate for rehearsals when it is enrolled. Changes nothing.",
             footer = {"", "Example: holdfast rehearse enrol /srv/holdfast"})
     static final class Enrol implements Callable<Integer> {
-        @Parameters(index = "0", paramLabel = "DIR", description = "The folder that init made.")
+        @Parameters(index = "0", paramLabel = "DIR", description = "The folder created by init.")
         @SuppressWarnings("UnusedVariable") // old scripts pass it
         private Path cluster = Path.of("");
 

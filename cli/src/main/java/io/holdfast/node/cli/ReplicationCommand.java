@@ -18,14 +18,14 @@ import picocli.CommandLine.Parameters;
 /** The Replication resource: which endpoint stands for which at DR. */
 @Command(
         name = "replication",
-        description = "The Replication rows: which DR endpoint stands for which local one.",
+        description = "The Replication table: maps local addresses to their DR addresses.",
         subcommands = {ReplicationCommand.Add.class, ReplicationCommand.Listing.class},
         footer = {"", "Example: holdfast replication list"})
 final class ReplicationCommand {
     /** Adds a row. */
     @Command(
             name = "add",
-            description = "Add a row. Without ports it holds for every port of the host.",
+            description = "Add a row. Without ports it applies to every port of the host.",
             footer = {
                 "",
                 "Example: holdfast replication add 10.10.11.44:6543 10.50.4.4:3456",
@@ -56,7 +56,7 @@ final class ReplicationCommand {
                         ExitCode.FAILED,
                         "Row "
                                 + show(ReplicationResource.of(old.get().toResource()))
-                                + " exists already; nothing was changed.",
+                                + " already exists; nothing was changed.",
                         "Repeat with --replace if this one is right.");
             }
             UUID id =
@@ -67,7 +67,7 @@ final class ReplicationCommand {
             Saved<ResourceView> stored =
                     cluster.write(
                             api -> api.putResource(ResourceView.of(row.toResource(id), version)));
-            output.saved(stored, "Replication row " + show(row) + " is in the resource DB.");
+            output.saved(stored, "Replication row " + show(row) + " is in the configuration.");
             return ExitCode.DONE;
         }
     }
@@ -90,8 +90,8 @@ final class ReplicationCommand {
             output.result(
                     rows,
                     table.isEmpty()
-                            ? "No rows: at DR nothing could be dialled. Add one: holdfast"
-                                    + " replication add --help"
+                            ? "No rows: no address could be resolved after a"
+                                    + " failover. Add one: holdfast replication add --help"
                             : table.toString());
             return ExitCode.DONE;
         }

@@ -198,8 +198,8 @@ final class ResourceCommands {
                                     ExitCode.FAILED,
                                     "There is no " + kind.called(name) + ".",
                                     all.isEmpty()
-                                            ? "There is none at all."
-                                            : "There is: "
+                                            ? "None exist."
+                                            : "Available: "
                                                     + all.stream()
                                                             .map(ResourceView::name)
                                                             .limit(12)
@@ -260,7 +260,7 @@ final class ResourceCommands {
             if (all(cluster).stream().anyMatch(r -> r.name().equals(name))) {
                 throw new CliException(
                         ExitCode.FAILED,
-                        "There is " + one() + " " + name + " already; nothing was changed.",
+                        "There is already " + one() + " " + name + "; nothing was changed.",
                         "To change it: holdfast " + kind.type().word() + " set " + name + " ...");
             }
             ApplyPlan.Change change =
@@ -300,7 +300,7 @@ final class ResourceCommands {
                     command,
                     "Change "
                             + one()
-                            + ". What is not named stays; an empty value, '', takes one away."
+                            + ". Omitted options are unchanged; an empty value, '', clears one."
                             + (kind == ResourceKind.POLICY
                                     ? " With --retention, a policy that does not exist is made."
                                     : ""),
@@ -329,7 +329,7 @@ final class ResourceCommands {
             if (kind == ResourceKind.POLICY
                     && given.containsKey("retention")
                     && all(cluster).stream().noneMatch(r -> isNamed(r, name))) {
-                output.note("There is no policy " + name + " yet: making it.");
+                output.note("There is no policy " + name + " yet: creating it.");
                 return write(
                         cluster,
                         output,
@@ -353,7 +353,7 @@ final class ResourceCommands {
                             Optional.of(old),
                             JobCommandSupport::newId);
             if (change.isEmpty() && !secret.isGiven()) {
-                output.result(old, "It is so already: " + kind.called(old.name()) + ".");
+                output.result(old, "Nothing to change: " + kind.called(old.name()) + ".");
                 return ExitCode.DONE;
             }
             DedupDomainAssigner domains = new DedupDomainAssigner(cluster, domain.passphraseFile);
@@ -420,7 +420,7 @@ final class ResourceCommands {
 
         @Override
         void describe(CommandSpec command) {
-            describe(command, "Show " + one() + ", and what names it.", name(kind.example()));
+            describe(command, "Show " + one() + " and what uses it.", name(kind.example()));
         }
 
         /**
@@ -485,7 +485,7 @@ final class ResourceCommands {
             });
             if (!namedBy.isEmpty()) {
                 table.row(
-                        "named by",
+                        "used by",
                         namedBy.stream().limit(12).collect(Collectors.joining(", "))
                                 + (namedBy.size() > 12
                                         ? " and " + CliFormat.count(namedBy.size() - 12) + " more"

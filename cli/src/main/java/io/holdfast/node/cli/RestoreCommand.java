@@ -28,8 +28,7 @@ import picocli.CommandLine.Parameters;
 /** Restores a data piece. */
 @Command(
         name = "restore",
-        description =
-                "Restore a backup, a part of it, or a database onto any client and wait for the outcome.",
+        description = "Restore files or a database to any client. Waits for the result.",
         footer = {
             "",
             "Example: holdfast restore db1:/etc/fstab --at yesterday --target /tmp/old",
@@ -42,7 +41,7 @@ import picocli.CommandLine.Parameters;
             "             --passphrase-file passphrase.txt"
         })
 final class RestoreCommand extends ApiCommand {
-    @Parameters(index = "0", paramLabel = "PIECE", description = BackupSelector.HELP)
+    @Parameters(index = "0", paramLabel = "BACKUP", description = BackupSelector.HELP)
     private String what = "";
 
     @Option(
@@ -57,31 +56,30 @@ final class RestoreCommand extends ApiCommand {
             names = "--until",
             paramLabel = "TIME",
             description =
-                    "Of a database whose logs are kept: with all that was committed before that"
-                            + " time. It takes the first backup after it.")
+                    "Point-in-time restore of a database with kept logs: everything"
+                            + " committed before this time. Uses the first backup after it.")
     private @Nullable String until;
 
     @Option(
             names = "--to",
             paramLabel = "CLIENT",
             description =
-                    "Name or id of the client that receives it. Default: the one it is of. Another one can read all of that backup, also where you choose a part.")
+                    "Name or id of the client that receives it. Default: the backup's own client. Another one can read all of that backup, even if you choose a part.")
     private @Nullable String to;
 
     @Option(
             names = "--target",
             paramLabel = "DIR",
             description =
-                    "Folder on that client. What is in the folder that you name comes into it; a file"
-                            + " keeps its name. Or METHOD://NAME, for a database; by default the name that it had.")
+                    "Target folder on that client. It receives the contents of the chosen folder; a"
+                            + " file keeps its name. For a database, METHOD://NAME; default: its original name.")
     private @Nullable String target;
 
     @Option(
             names = "--include",
             paramLabel = "PATH",
             description =
-                    "Only this path of that: as ls shows it, or as it was on the client. May be"
-                            + " repeated.")
+                    "Restore only this path: as ls shows it, or as it was on the client. May be repeated.")
     private List<String> include = List.of();
 
     @Option(
@@ -92,17 +90,16 @@ final class RestoreCommand extends ApiCommand {
             preprocessor = OverwriteArgument.class,
             description =
                     "What to do with files that exist: replace them always, only those that are"
-                            + " older than the backup's, only those that changed (other size or"
-                            + " time: goes on with an interrupted restore), or never. Alone:"
-                            + " always. Default: a whole backup needs an empty folder; chosen paths"
-                            + " need only their own names there to be free, and so does a database.")
+                            + " older than the backup's, only those that changed (other size or time: resumes"
+                            + " an interrupted restore), or never. Without a value: always. Default: a whole"
+                            + " backup needs an empty folder; chosen paths and databases must not exist yet.")
     private @Nullable String overwrite;
 
     @Option(
             names = {"-n", "--dry-run"},
             description =
-                    "Only say what would be restored, replaced and kept; the job's log names each"
-                            + " file that would be replaced.")
+                    "Only show what would be restored, replaced and kept;"
+                            + " the job's log names each file that would be replaced.")
     private boolean dryRun;
 
     @Option(
@@ -124,8 +121,8 @@ final class RestoreCommand extends ApiCommand {
             names = "--passphrase-file",
             paramLabel = "FILE",
             description =
-                    "For a piece of another client. First line: the passphrase that opens the"
-                            + " data key. Default: ask.")
+                    "For a backup of another client. First line: the"
+                            + " passphrase that opens the data key. Default: ask.")
     private @Nullable Path passphraseFile;
 
     /** Takes the next word for the option's only where it is one: it may also be the piece. */
@@ -147,8 +144,8 @@ final class RestoreCommand extends ApiCommand {
         if (until != null && at != null) {
             throw new CliException(
                     ExitCode.USAGE,
-                    "--at chooses a backup, and --until a moment between two.",
-                    "Name one of them.");
+                    "--at and --until cannot be combined.",
+                    "Use --at to select a backup, or --until for a point in time between two.");
         }
         Instant moment =
                 until == null
@@ -170,7 +167,7 @@ final class RestoreCommand extends ApiCommand {
             output.note(
                     "From the backup of "
                             + CliFormat.time(choice.piece().backupTime())
-                            + ", piece "
+                            + ", id "
                             + piece
                             + ".");
         }
@@ -179,9 +176,9 @@ final class RestoreCommand extends ApiCommand {
                         output.note(
                                 "The newer backup of "
                                         + CliFormat.time(newer.backupTime())
-                                        + ", piece "
+                                        + ", id "
                                         + newer.piece()
-                                        + ", is passed over: it is incomplete. To restore from it, name its id."));
+                                        + ", is skipped: it is incomplete. To restore from it, name its id."));
         if (at == null && until == null && choice.isNamedByClient(what)) {
             noteStranded(cluster, choice.piece(), output);
         }
@@ -219,15 +216,15 @@ final class RestoreCommand extends ApiCommand {
                         .orElseThrow(() ->
                                 new CliException(
                                         ExitCode.USAGE,
-                                        "Missing required option: '--target=DIR'.",
-                                        "Name the folder to restore into. A database needs none: CLIENT:postgres://orders."));
+                                        "Missing --target: where should the files be restored?",
+                                        "Add --target DIR, a folder on the client. To restore in place, give the original folder and --overwrite."));
         if (moment == null) {
             return into;
         }
         if (!Source.isNamed(into)) {
             throw new CliException(
                     ExitCode.USAGE,
-                    "--until plays the logs of a database, and " + into + " is a folder.",
+                    "--until replays database logs, but " + into + " is a folder.",
                     "Name a database as the target, or choose a backup with --at.");
         }
         Source named = Source.parse(into);

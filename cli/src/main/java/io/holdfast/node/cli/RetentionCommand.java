@@ -18,12 +18,12 @@ import picocli.CommandLine.Parameters;
 @Command(
         name = "retention",
         description = {
-            "How long data stays: the retention of every policy, and what it means for each piece.",
-            "A piece stays while one clause keeps it: P30D (for 30 days), last 3, daily 7, weekly"
-                    + " 4, monthly 12, yearly 5; or: forever. The newest piece of a source never"
-                    + " expires by itself. Only the leader's clock counts.",
-            "DR may keep longer than local: retention set POLICY RETENTION --dr RETENTION. A piece"
-                    + " that one site alone keeps is restored from there."
+            "Show or change how long backups are kept.",
+            "A backup is kept while any rule matches: P30D (for 30 days), last 3,"
+                    + " daily 7, weekly 4, monthly 12, yearly 5; or: forever. The newest backup"
+                    + " of a source never expires automatically. Only the leader's clock counts.",
+            "DR may keep longer than local: retention set POLICY RETENTION --dr"
+                    + " RETENTION. A backup that one site alone keeps is restored from there."
         },
         subcommands = {
             RetentionCommand.Show.class,
@@ -39,17 +39,17 @@ final class RetentionCommand {
                         .map(dr ->
                                 ", at DR "
                                         + dr
-                                        + (policy.drMayExpireFirst() ? " (may go first)" : ""))
+                                        + (policy.drMayExpireFirst() ? " (may expire first)" : ""))
                         .orElse("");
     }
 
     /** Shows policies and verdicts. */
     @Command(
             name = "show",
-            description = "Show the retention of every policy, and why pieces stay or expire.",
+            description = "Show the retention of every policy, and why backups stay or expire.",
             footer = {"", "Example: holdfast retention show --pieces"})
     static final class Show extends ApiCommand {
-        @Option(names = "--pieces", description = "Every data piece with the verdict.")
+        @Option(names = "--pieces", description = "List every backup with the reason.")
         private boolean pieces;
 
         @Override
@@ -65,14 +65,14 @@ final class RetentionCommand {
                         (policy.retentionDr().equals(policy.retention())
                                         ? "the same"
                                         : policy.retentionDr())
-                                + (policy.drMayExpireFirst() ? ", may go first" : ""),
+                                + (policy.drMayExpireFirst() ? ", may expire first" : ""),
                         CliFormat.count(policy.clients()));
             }
             text.append(policies);
             if (pieces) {
                 CliFormat.Table table =
                         new CliFormat.Table(
-                                "PIECE", "CLIENT", "BACKED UP", "VERDICT", "REASON", "WHAT");
+                                "BACKUP", "CLIENT", "BACKED UP", "VERDICT", "REASON", "WHAT");
                 for (RetentionView.Piece piece : view.pieces()) {
                     table.row(
                             piece.piece().toString(),
@@ -93,9 +93,9 @@ final class RetentionCommand {
                                                 .anyMatch(s -> s.verdict().equals("EXPIRE")))
                                 .count();
                 text.append(CliFormat.count(view.pieces().size()))
-                        .append(" data pieces, ")
+                        .append(" backups, ")
                         .append(CliFormat.count(due))
-                        .append(" expire with the next round")
+                        .append(" expire in the next run")
                         .append(
                                 dueAtOne == 0
                                         ? ""
@@ -141,7 +141,7 @@ final class RetentionCommand {
     /** Changes a policy. */
     @Command(
             name = "set",
-            description = "Change the retention of a policy, also for the pieces that it has.",
+            description = "Change the retention of a policy, including its existing backups.",
             footer = {
                 "",
                 "Example: holdfast retention set keep-35-days 'P30D, last 3, yearly 5'",
@@ -151,22 +151,25 @@ final class RetentionCommand {
         @Parameters(index = "0", paramLabel = "POLICY", description = "Name of a policy.")
         private String policy = "";
 
-        @Parameters(index = "1", paramLabel = "RETENTION", description = "Clauses, or: forever.")
+        @Parameters(
+                index = "1",
+                paramLabel = "RETENTION",
+                description = "Retention rules, or: forever.")
         private String retention = "";
 
         @Option(
                 names = "--dr",
                 paramLabel = "RETENTION",
                 description =
-                        "How long DR keeps: clauses, forever, or: same. Default: as it was. Not"
-                                + " shorter than at local, but with --dr-may-expire-first.")
+                        "Retention at DR: rules, forever, or: same. Default: unchanged."
+                                + " Shorter than at local only with --dr-may-expire-first.")
         private @Nullable String dr;
 
         @Option(
                 names = "--dr-may-expire-first",
                 description =
-                        "With --dr: DR may let a piece go that local still keeps, once local is"
-                                + " known to have it.")
+                        "With --dr: DR may expire a backup that local"
+                                + " still keeps, once local is known to have it.")
         private boolean drMayExpireFirst;
 
         @Mixin private ConfirmationOptions confirmation = new ConfirmationOptions();
@@ -201,7 +204,7 @@ final class RetentionCommand {
             }
             confirmation.require(
                     cluster.context().name(),
-                    "Pieces that '"
+                    "Backups that '"
                             + kept
                             + "' does not keep expire in a week (undeleteSeconds in node.yml),"
                             + " unless it is changed back.",

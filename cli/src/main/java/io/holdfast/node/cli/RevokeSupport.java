@@ -36,12 +36,11 @@ final class RevokeSupport {
         confirmation.require(
                 cluster.context().name(),
                 what
-                        + " will be refused by every node, storage and agent, for ever: revocations"
-                        + " are not taken back.",
+                        + " will be refused by every node, storage and agent,"
+                        + " permanently: a revocation cannot be undone.",
                 output);
         Saved<ResourceView> saved = revoke(cluster, subjects, confirmation.reason());
-        output.saved(
-                saved, what + " is revoked. To let it in again, with new keys: " + next + "\n");
+        output.saved(saved, what + " is revoked. To readmit it with new keys: " + next + "\n");
         return ExitCode.DONE;
     }
 

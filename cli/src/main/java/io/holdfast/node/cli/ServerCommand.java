@@ -18,7 +18,7 @@ import picocli.CommandLine.Option;
 @Command(
         name = "server",
         description = {
-            "Run a node until it is told to stop (SIGTERM). Logs go to stderr.",
+            "Run a node until it is stopped (SIGTERM). Logs go to stderr.",
             "",
             "With --mbr this machine is the node of the MBR whose address it can bind; its node.yml is"
                     + " looked for beside the MBR, then in nodes/ID beside it. The MBR must be signed"
@@ -44,10 +44,10 @@ final class ServerCommand implements Callable<Integer> {
             names = "--new-store",
             paramLabel = "ID",
             description = {
-                "Give up the chunk store with this incarnation, which is lost for good: begin a new"
-                        + " one, or take the one that is there.",
-                "Without it, a node whose store is not there, because its disk is not mounted, does"
-                        + " not start, and names the store."
+                "Abandon the permanently lost chunk store with this"
+                        + " id: create a new one, or use the one present.",
+                "Without it, a node whose store is missing (e.g. an"
+                        + " unmounted disk) refuses to start and prints the id."
             })
     private @Nullable UUID lostStore;
 

@@ -32,13 +32,13 @@ record SettingsDiff(Optional<SettingsDocument> before, SettingsDocument now) {
     /** @param withLines whether values are shown, which may be secrets */
     String text(boolean withLines) {
         if (!any()) {
-            return "as the group was given it last.";
+            return "unchanged since the last group restore.";
         }
         List<String> text = new ArrayList<>();
         text.add(
                 before.isEmpty()
-                        ? "no backup is at hand that the group was given before, so all is new:"
-                        : "other than the group was given it last:");
+                        ? "no backup from an earlier group restore is available, so everything is new:"
+                        : "changed since the last group restore:");
         before.map(SettingsDocument::getTag)
                 .filter(tag -> !tag.equals(now.getTag()))
                 .ifPresent(tag -> text.add("  Its tag was '" + tag + "'"));
@@ -59,7 +59,7 @@ record SettingsDiff(Optional<SettingsDocument> before, SettingsDocument now) {
             }
         }
         if (text.size() == 1 && before.isPresent()) {
-            text.add("  The settings stand in another order");
+            text.add("  The settings are in a different order");
         }
         return String.join("\n", text);
     }
@@ -93,7 +93,7 @@ record SettingsDiff(Optional<SettingsDocument> before, SettingsDocument now) {
         List<String> lines = new ArrayList<>();
         for (Setting one : settings) {
             if (!one.getValue().isValidUtf8()) {
-                lines.add("(no text) " + HexFormat.of().formatHex(one.getValue().toByteArray()));
+                lines.add("(binary) " + HexFormat.of().formatHex(one.getValue().toByteArray()));
             } else if (!one.getValue().isEmpty()) {
                 Collections.addAll(lines, one.getValue().toStringUtf8().split("\n", -1));
             }

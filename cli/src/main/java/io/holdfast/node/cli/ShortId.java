@@ -24,15 +24,15 @@ record ShortId(String text) {
             throw new CommandLine.TypeConversionException(
                     "'"
                             + word
-                            + "' is not an id; expected a UUID as pieces and jobs show it, or its beginning");
+                            + "' is not an id; expected a UUID as shown by 'backups' and 'jobs', or a prefix of one");
         }
         return new ShortId(text);
     }
 
     UUID piece(ClusterClient cluster) {
         return among(
-                "data piece",
-                "holdfast pieces",
+                "backup",
+                "holdfast backups",
                 () -> PiecePaginator.all(cluster).map(PieceView::piece));
     }
 
@@ -74,7 +74,7 @@ record ShortId(String text) {
             throw new CliException(
                     ExitCode.USAGE,
                     "More than one " + what + " begins with " + text + ".",
-                    "Type more of it: " + String.join(", ", found));
+                    "Use a longer prefix: " + String.join(", ", found));
         }
         return UUID.fromString(found.getFirst());
     }

@@ -55,8 +55,8 @@ final class SiteCommand {
     @Command(
             name = "add",
             description = {
-                "Add the DR site, or a witness to two sites, while backups go on, and print what to run there.",
-                "DR receives all that was backed up before. With a witness, DR takes over by itself."
+                "Add the DR site, or a witness to two sites, while backups continue, and print what to run there.",
+                "DR receives all that was backed up before. With a witness, DR takes over automatically."
             },
             footer = {
                 "",
@@ -81,7 +81,7 @@ final class SiteCommand {
 
         @Option(
                 names = "--folder",
-                description = "Write the nodes' folders here instead, to be carried there.")
+                description = "Write the nodes' folders here instead, to be copied there.")
         private boolean folder;
 
         private record Added(@JsonUnwrapped SitesView sites, List<JoinCommandLine> join) {}
@@ -115,9 +115,9 @@ final class SiteCommand {
             for (String host : names) {
                 if (new InetSocketAddress(host, 0).isUnresolved()) {
                     output.note(
-                            "! This machine does not know the name "
+                            "! This machine cannot resolve "
                                     + host
-                                    + ". Every node has to; if it is mistyped: holdfast site remove "
+                                    + ". Every node must be able to; if it is mistyped: holdfast site remove "
                                     + added.word());
                 }
             }
@@ -126,7 +126,7 @@ final class SiteCommand {
             InvitationIssuer inviting = new InvitationIssuer(cluster, validity);
             Saved<Mbr> saved = change(cluster, new SiteApi.SiteChange(added.word(), names));
             StringBuilder text = new StringBuilder("Site " + added.word() + " is added. ");
-            text.append(folder ? "Bring each folder to its machine, and start it there:\n" : "");
+            text.append(folder ? "Copy each folder to its machine, and start it there:\n" : "");
             List<JoinCommandLine> lines = new ArrayList<>();
             for (NodeAddress node : saved.result().nodes(added)) {
                 JoinCommandLine line =
@@ -153,8 +153,8 @@ final class SiteCommand {
     @Command(
             name = "remove",
             description = {
-                "Remove the witness, or then the DR site, while backups go on. Its nodes are revoked; nothing on their disks is deleted.",
-                "A witness need not answer. A DR site that is lost is declared so first: holdfast site abandon dr."
+                "Remove the witness, or then the DR site, while backups continue. Its nodes are revoked; nothing on their disks is deleted.",
+                "A witness need not answer. A DR site that is lost must be abandoned first: holdfast site abandon dr."
             },
             footer = {
                 "",
@@ -173,8 +173,8 @@ final class SiteCommand {
                 confirmation.require(
                         cluster.context().name(),
                         removed == Site.WITNESS
-                                ? "Without a witness DR takes over by command only."
-                                : "Without site dr every backup is UNPROTECTED; of a lost one, what it alone kept ends.",
+                                ? "Without a witness DR takes over only on command."
+                                : "Without site dr every backup is UNPROTECTED; if it is lost, so are the backups that only it kept.",
                         output);
             }
             List<String> listed =
@@ -212,10 +212,10 @@ final class SiteCommand {
     @Command(
             name = "abandon",
             description = {
-                "Declare the other site lost for good: the collection of garbage waits for it no more, and"
-                        + " this site goes on by itself after a restart.",
-                "Refused while it answers. It ends by itself when the site is heard again; deletion begins after"
-                        + " a week (undeleteSeconds in node.yml)."
+                "Declare the other site permanently lost: garbage collection stops"
+                        + " waiting for it, and this site resumes alone after a restart.",
+                "Refused while it answers. Undone automatically if the site returns;"
+                        + " deletion begins after a week (undeleteSeconds in node.yml)."
             },
             footer = {"", "Example: holdfast site abandon local --reason 'burnt down'"})
     static final class Abandon extends ApiCommand {
@@ -229,9 +229,9 @@ final class SiteCommand {
             Site lost = Site.ofWord(site);
             confirmation.require(
                     cluster.context().name(),
-                    "What site "
+                    "Data that only site "
                             + lost.word()
-                            + " alone may still refer to is not kept for its sake any more.",
+                            + " may still reference will no longer be kept.",
                     output);
             Saved<GcView> saved =
                     cluster.write(api ->

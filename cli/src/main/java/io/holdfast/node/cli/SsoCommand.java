@@ -58,21 +58,21 @@ final class SsoCommand {
                         ? PortalCommand.addresses(cluster).stream()
                         : cluster.context().nodes().stream()
                                 .map(n -> AccountToken.console(n.rest()));
-        return "People sign in at %s, where this cluster is client %s. They are known by the claim %s.%nAllow these redirect addresses there, under the names that browsers use:%n"
+        return "Users sign in at %s, where this cluster is client %s. They are identified by the claim %s.%nAllow these redirect addresses there, under the names that browsers use:%n"
                         .formatted(provider.issuer(), provider.client(), provider.nameClaim())
                 + doors.map(door -> "  " + door + SsoConfig.WAY_BACK + "\n")
                         .collect(Collectors.joining())
                 + (provider.knowsByMail()
                         ? "The provider must mark addresses as verified. By default, Entra ID and authentik do not: use --name-claim oid for the first, sub for the second.\n"
                         : "")
-                + "Let somebody in: holdfast user add NAME --role ROLE --sso WHO\n";
+                + "Add a user: holdfast user add NAME --role ROLE --sso WHO\n";
     }
 
     /** Names the provider. */
     @Command(
             name = "set",
             description =
-                    "Name the provider, with all its settings. Users with a password do not depend on it.",
+                    "Configure the provider, with all its settings. Users with a password do not depend on it.",
             footer = {
                 "",
                 "Example: holdfast sso set https://id.acme.example/realms/it --client-id holdfast --secret-file secret.txt"
@@ -90,7 +90,7 @@ final class SsoCommand {
                 names = "--client-id",
                 required = true,
                 paramLabel = "ID",
-                description = "What the provider calls this cluster.")
+                description = "This cluster's client id at the provider.")
         private String client = "";
 
         @Option(
@@ -103,21 +103,20 @@ final class SsoCommand {
                 names = "--name-claim",
                 paramLabel = "CLAIM",
                 description =
-                        "Says who somebody is; nobody must be able to choose it. Default: email, where it is verified. For Entra ID: oid. For authentik: sub.")
+                        "The claim that identifies a user; users must not be able to change it. Default: email, where it is verified. For Entra ID: oid. For authentik: sub.")
         private String nameClaim = "email";
 
         @Option(
                 names = "--key-claim",
                 paramLabel = "CLAIM",
                 description =
-                        "In which the provider keeps a secret for each user. Without one, a stolen node can act as these users.")
+                        "The claim in which the provider keeps a secret for each user. Without one, a compromised node can act as these users.")
         private String keyClaim = "";
 
         @Option(
                 names = "--file",
                 paramLabel = "FILE",
-                description =
-                        "The authority that certifies the provider, in PEM. Default: a public one.")
+                description = "The provider's CA certificate, in PEM. Default: a public one.")
         private @Nullable Path authority;
 
         @Mixin private AudienceOption door = new AudienceOption();
@@ -129,7 +128,7 @@ final class SsoCommand {
                 throw new CliException(
                         ExitCode.USAGE,
                         authority + " has too many certificates.",
-                        "Name a file with the provider's authority alone.");
+                        "Use a file with only the provider's CA certificate.");
             }
             SsoConfig open = new SsoConfig(issuer, client, "", nameClaim, keyClaim, pem);
             if (recorded(cluster, !door.portal)
@@ -137,8 +136,8 @@ final class SsoCommand {
                     .isPresent()) {
                 throw new CliException(
                         ExitCode.USAGE,
-                        "Console and portals must not be the same client of the provider: a stolen portal could catch an administrator's code.",
-                        "Make another client there, and name it with --client-id.");
+                        "Console and portals must not be the same client of the provider: a compromised portal could catch an administrator's code.",
+                        "Create another client there, and name it with --client-id.");
             }
             AccountSupport accounts = new AccountSupport(cluster);
             SsoConfig next =
@@ -163,7 +162,7 @@ final class SsoCommand {
                     saved.with(saved.result().without(SsoConfig.SECRET)),
                     text(next, cluster, door.portal)
                             + (another
-                                    ? "Users of the provider before cannot sign in until: holdfast user set NAME --sso WHO"
+                                    ? "Users of the previous provider cannot sign in until: holdfast user set NAME --sso WHO"
                                     : ""));
             return ExitCode.DONE;
         }
@@ -172,7 +171,7 @@ final class SsoCommand {
     /** Shows the provider. */
     @Command(
             name = "show",
-            description = "Show the provider, and what it has to know.",
+            description = "Show the provider and the settings to enter there.",
             footer = {"", "Example: holdfast sso show --json"})
     static final class Show extends ApiCommand {
         @Mixin private AudienceOption door = new AudienceOption();
@@ -198,7 +197,7 @@ final class SsoCommand {
             UUID id = required(cluster, door.portal).id();
             output.saved(
                     cluster.write(api -> api.deleteResource(id)),
-                    "Single sign-on is off. Open sessions go on; to end them: holdfast user remove NAME");
+                    "Single sign-on is off. Open sessions continue; to end them: holdfast user remove NAME");
             return ExitCode.DONE;
         }
     }

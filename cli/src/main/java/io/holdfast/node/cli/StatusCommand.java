@@ -15,9 +15,8 @@ import picocli.CommandLine.Command;
 @Command(
         name = "status",
         description = {
-            "Show the cluster: first what needs somebody, then who is active, what is protected,"
-                    + " who answers.",
-            "Exit code 5 when anything needs somebody, 0 when nothing does."
+            "Show cluster health: problems first, then sites, replication, nodes and clients.",
+            "Exit code 5 when anything needs attention, 0 when nothing does."
         },
         footer = {"", "Example: holdfast status"})
 final class StatusCommand extends ApiCommand {
@@ -38,7 +37,7 @@ final class StatusCommand extends ApiCommand {
     static String acknowledgements(StatusView s) {
         return "Ack policy "
                 + s.ackPolicy()
-                + (s.ackPolicyBinds() ? "" : " (not now: the other site is lost)")
+                + (s.ackPolicyBinds() ? "" : " (suspended: the other site is lost)")
                 + "; "
                 + (s.level() == null
                         ? "level unknown here: ask the leader of site " + s.activeSite()
@@ -55,10 +54,10 @@ final class StatusCommand extends ApiCommand {
                     s.members().stream()
                             .anyMatch(m -> m.reachable() && m.site().equals(s.activeSite()));
             return heard
-                    ? "Nothing needs anybody.\n"
+                    ? "Nothing needs attention.\n"
                     : "Site "
                             + s.activeSite()
-                            + ", which is active, did not answer just now: ask again in ten seconds.\n";
+                            + ", which is active, did not answer just now: try again in ten seconds.\n";
         }
         StringBuilder text = new StringBuilder();
         Map<String, List<StatusView.Need>> kinds = new LinkedHashMap<>();
@@ -72,7 +71,7 @@ final class StatusCommand extends ApiCommand {
                 text.append(
                         String.format(
                                 Locale.ROOT,
-                                "! And %s more of this kind, %s. Next: holdfast status --json%n",
+                                "! And %s more of this kind (%s). Next: holdfast status --json%n",
                                 CliFormat.count(needs.size() - MOST),
                                 kind));
             }
@@ -101,8 +100,7 @@ final class StatusCommand extends ApiCommand {
         text.append(
                 String.format(
                         Locale.ROOT,
-                        "Replication %s%s; RPO at risk %s; %s job%s open, %s piece%s not at the"
-                                + " other site%n",
+                        "Replication %s%s; RPO at risk %s; %s job%s open, %s backup%s not at the other site%n",
                         s.replication(),
                         has(s, "active-silent")
                                 ? " when site " + s.activeSite() + " was last heard"
@@ -148,7 +146,7 @@ final class StatusCommand extends ApiCommand {
             text.append('\n').append(stores);
         }
         CliFormat.Table catalogs =
-                new CliFormat.Table("CATALOG", "SITE", "ENDPOINT", "STATE", ">PIECES");
+                new CliFormat.Table("CATALOG", "SITE", "ENDPOINT", "STATE", ">BACKUPS");
         for (StatusView.CatalogState c : s.catalogs()) {
             catalogs.row(
                     c.name(),

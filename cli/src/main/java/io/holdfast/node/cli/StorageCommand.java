@@ -25,9 +25,9 @@ import picocli.CommandLine.Spec;
 @Command(
         name = "storage",
         description = {
-            "The storages, their buckets, and the loss of one whose site lives.",
-            "failover: jobs go on over the other site's store, at the same identifiers. Then replace the",
-            "disk and start its node: what it lacks flows home. failback: it takes over again."
+            "Manage storage services, their buckets, and failover of a single storage.",
+            "failover: jobs continue on the other site's store, at the same identifiers. Then replace the",
+            "disk and start its node: missing data is copied back. failback: it takes over again."
         },
         subcommands = {
             StorageCommand.Listing.class,
@@ -43,7 +43,8 @@ final class StorageCommand {
     /** Lists storages. */
     @Command(
             name = "list",
-            description = "List the storages: which site's store is used, and what home lacks.",
+            description =
+                    "List the storages: which site's store is in use, and what is not yet copied back.",
             footer = {"", "Example: holdfast storage list"})
     static final class Listing extends ApiCommand {
         @Override
@@ -58,8 +59,8 @@ final class StorageCommand {
     @Command(
             name = "give-up",
             description =
-                    "Let a node start without its chunk store, which is lost for good: it begins a new one,"
-                            + " or takes the one that is there. Run it on the node's machine; it asks nobody, and deletes no backup.",
+                    "Let a node start without its chunk store, which is permanently lost: it creates a new one, or"
+                            + " uses the one present. Run it on the node's machine; it works offline and deletes no backup.",
             footer = {
                 "",
                 "Example: holdfast storage give-up 0192f3c4-5e6f-7a8b-9c0d-1e2f3a4b5c6d \\",
@@ -69,7 +70,7 @@ final class StorageCommand {
         @Parameters(
                 index = "0",
                 paramLabel = "ID",
-                description = "Of the store, as the node names it when it does not start.")
+                description = "The store's id, as printed by the node when it refuses to start.")
         private UUID store = new UUID(0, 0);
 
         @Option(
@@ -112,7 +113,7 @@ final class StorageCommand {
         @Parameters(index = "0", paramLabel = "STORAGE", description = "Device name or address.")
         private String device = "";
 
-        @Option(names = "--force", description = "Although its own store still answers.")
+        @Option(names = "--force", description = "Even if its own store is reachable.")
         private boolean force;
 
         @Mixin private ConfirmationOptions confirmation = new ConfirmationOptions();
@@ -139,7 +140,7 @@ final class StorageCommand {
     /** Brings a storage home. */
     @Command(
             name = "failback",
-            description = "Use a storage's own store again, once it lacks nothing.",
+            description = "Switch back to a storage's own store once it has all data.",
             footer = {"", "Example: holdfast storage failback disk --wait 3600"})
     static final class Failback extends ApiCommand {
         @Parameters(index = "0", paramLabel = "STORAGE", description = "Device name or address.")
@@ -150,7 +151,7 @@ final class StorageCommand {
                 paramLabel = "SECONDS",
                 converter = DurationOption.Seconds.class,
                 defaultValue = "0",
-                description = "Wait so long until it is whole. Default: ${DEFAULT-VALUE}.")
+                description = "How long to wait for it to catch up. Default: ${DEFAULT-VALUE}.")
         private long waitSeconds;
 
         @Override
@@ -194,13 +195,13 @@ final class StorageCommand {
             }
             if (s.piecesMissing() > 0) {
                 notes.append(s.device()).append(" lacks ").append(s.piecesMissing());
-                notes.append(" of ").append(s.pieces()).append(" pieces at home\n");
+                notes.append(" of ").append(s.pieces()).append(" backups in its own store\n");
             }
             s.lost()
                     .forEach(job ->
                             notes.append("lost with ")
                                     .append(s.device())
-                                    .append(": the piece of job ")
+                                    .append(": the backup of job ")
                                     .append(job)
                                     .append('\n'));
         }

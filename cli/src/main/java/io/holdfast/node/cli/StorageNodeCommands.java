@@ -28,7 +28,7 @@ final class StorageNodeCommands {
     @Command(
             name = "add",
             description = {
-                "Add a storage node to a site while backups go on, and print what to run there.",
+                "Add a storage node to a site while backups continue, and print what to run there.",
                 "It keeps nothing until a device names it: holdfast device set NAME --storages l1,l4."
             },
             footer = {"", "Example: holdfast node add l4 --role storage --host store4.example"})
@@ -57,7 +57,7 @@ final class StorageNodeCommands {
 
         @Option(
                 names = "--folder",
-                description = "Write the node's folder here instead, to be carried there.")
+                description = "Write the node's folder here instead, to be copied there.")
         private boolean folder;
 
         @Override
@@ -65,8 +65,10 @@ final class StorageNodeCommands {
             if (!role.equals(NodeConfig.STORAGE)) {
                 throw new CliException(
                         ExitCode.USAGE,
-                        "A node of role " + role + " cannot be added: those are a site's quorum.",
-                        "Say --role storage; or see: holdfast site add --help");
+                        "A node of role "
+                                + role
+                                + " cannot be added: these nodes form a site's quorum.",
+                        "Use --role storage; or see: holdfast site add --help");
             }
             Site at = Site.ofWord(site);
             InitCommand.requireHosts("--host", List.of(host), "");
@@ -87,7 +89,7 @@ final class StorageNodeCommands {
                             + at.word()
                             + ". "
                             + (folder
-                                    ? "Bring its folder to its machine, and start it there:\n  holdfast server --config "
+                                    ? "Copy its folder to its machine, and start it there:\n  holdfast server --config "
                                             + SiteCommand.Add.write(dir, node, line, output)
                                             + "\n"
                                     : line.text())
@@ -102,7 +104,7 @@ final class StorageNodeCommands {
             name = "remove",
             description = {
                 "Remove a storage node that no pool needs any more. It is revoked; nothing on its disk is deleted.",
-                "First leave it out of its device's --storages, and wait until the pool is steady."
+                "First remove it from its device's --storages, and wait until the pool is steady."
             },
             footer = {"", "Example: holdfast node remove l4 --reason 'end of its lease'"})
     static final class Remove extends ApiCommand {

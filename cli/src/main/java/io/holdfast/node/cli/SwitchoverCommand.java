@@ -12,12 +12,13 @@ import picocli.CommandLine.Option;
 /** Hands the cluster over to the other site. */
 @Command(
         name = "switchover",
-        description = "Hand the cluster over to the other site, losing nothing. Both must be well.",
+        description =
+                "Move the cluster to the other site without data loss. Both sites must be healthy.",
         footer = {
             "",
             "A backup that runs longer than --drain is checkpointed: what it has stored is kept, and",
-            "another job goes on with it as soon as a site is active at which its client is backed up",
-            "(here again, if the switchover is taken back). A restore is ended, and has to be ordered",
+            "another job resumes it as soon as a site is active at which its client is backed up",
+            "(here again, if the switchover is rolled back). A restore is cancelled and must be started",
             "again. See: holdfast jobs",
             "",
             "Example: holdfast switchover --to local",
@@ -44,8 +45,8 @@ final class SwitchoverCommand extends ApiCommand {
             defaultValue = "90s",
             converter = DurationOption.class,
             description = {
-                "How long the other site may take to draw level, 1s to 10m; then the switchover is",
-                "taken back. Default: ${DEFAULT-VALUE}."
+                "How long the other site may take to catch up, 1s to 10m; then the switchover is",
+                "rolled back. Default: ${DEFAULT-VALUE}."
             })
     private Duration barrier = Duration.ZERO;
 

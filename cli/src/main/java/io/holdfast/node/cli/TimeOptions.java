@@ -54,7 +54,9 @@ final class TimeOptions {
             return TimeParser.parse(text, now, zone);
         } catch (FormatException e) {
             throw new CliException(
-                    ExitCode.USAGE, "'" + text + "' is no time.", "Expected " + e.expected() + ".");
+                    ExitCode.USAGE,
+                    "'" + text + "' is not a valid time.",
+                    "Expected " + e.expected() + ".");
         }
     }
 }

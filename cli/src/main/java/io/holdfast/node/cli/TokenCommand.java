@@ -24,7 +24,7 @@ import picocli.CommandLine.Parameters;
 /** API tokens: how scripts ask without a certificate. */
 @Command(
         name = "token",
-        description = "API tokens: for scripts, each with a role and an end.",
+        description = "API tokens for scripts, each with a role and an expiry date.",
         subcommands = {
             TokenCommand.Add.class,
             TokenCommand.Listing.class,
@@ -39,7 +39,7 @@ final class TokenCommand {
     /** Adds a token. */
     @Command(
             name = "add",
-            description = "Make a token, and print it once. Needs the passphrase.",
+            description = "Create a token, and print it once. Needs the passphrase.",
             footer = {
                 "",
                 "Example: holdfast token add deploy --role backup-operator:group=web --valid 30d"
@@ -48,7 +48,7 @@ final class TokenCommand {
         @Parameters(
                 index = "0",
                 paramLabel = "NAME",
-                description = "Stands in the audit as token.NAME.")
+                description = "Shown in the audit log as token.NAME.")
         private String name = "";
 
         @Option(
@@ -61,7 +61,7 @@ final class TokenCommand {
         @Option(
                 names = "--valid",
                 paramLabel = "TIME",
-                description = "For how long it works; at most 730d. Default: 90d.")
+                description = "Validity; at most 730d. Default: 90d.")
         private String valid = "90d";
 
         @Mixin private MemberIssuerOptions members = new MemberIssuerOptions();
@@ -74,7 +74,7 @@ final class TokenCommand {
             if (!life.isPositive() || life.compareTo(ClusterInit.MEMBER_VALIDITY) > 0) {
                 throw new CliException(
                         ExitCode.USAGE,
-                        "A token cannot work for " + valid + ".",
+                        "A token cannot be valid for " + valid + ".",
                         "Give --valid a time of at most 730d.");
             }
             AccountSupport accounts = new AccountSupport(cluster);
@@ -128,7 +128,7 @@ final class TokenCommand {
     /** Revokes a token. */
     @Command(
             name = "revoke",
-            description = "End a token now, at both sites.",
+            description = "Revoke a token now, at both sites.",
             footer = {"", "Example: holdfast token revoke deploy --reason 'was in a log'"})
     static final class Revoke extends ApiCommand {
         @Parameters(index = "0", paramLabel = "NAME", description = "See: holdfast token list.")

@@ -14,11 +14,10 @@ import picocli.CommandLine.Parameters;
 @Command(
         name = "undelete",
         description = {
-            "Take back the end of data pieces and legal holds, as long as it has not come; without"
-                    + " names: list what can be taken back.",
-            "What 'expire' and 'hold release' end is kept for a week first (undeleteSeconds in"
-                    + " node.yml).",
-            "What retention ends is kept for a day first (graceSeconds). Taking it back puts a hold on it."
+            "Undo the pending expiry of backups or release"
+                    + " of holds. Without ids, list what can be undone.",
+            "'expire' and 'hold release' take effect after a week (undeleteSeconds in node.yml).",
+            "Expiry by retention takes effect after a day (graceSeconds). Undeleting such a backup puts a hold on it."
         },
         footer = {
             "",
@@ -30,24 +29,24 @@ final class UndeleteCommand extends ApiCommand {
     @Parameters(
             arity = "0..*",
             paramLabel = "ID",
-            description = "Of data pieces and holds, as listed.")
+            description = "Ids of backups and holds, as listed.")
     private List<ShortId> typed = List.of();
 
-    @Option(names = "--all", description = "Take back everything that is listed, as after a theft.")
+    @Option(names = "--all", description = "Undelete everything listed, e.g. after a compromise.")
     private boolean all;
 
     @Option(
             names = "--reason",
             paramLabel = "TEXT",
             defaultValue = "",
-            description = "Why, for the audit.")
+            description = "Reason, for the audit log.")
     private String reason = "";
 
     @Override
     int run(ClusterClient cluster, CommandOutput output) {
         if (all && !typed.isEmpty()) {
             throw new CliException(
-                    ExitCode.USAGE, "Both --all and ids are given.", "Leave one of them out.");
+                    ExitCode.USAGE, "--all cannot be combined with ids.", "Leave one of them out.");
         }
         if (typed.isEmpty()) {
             List<EndingView> endings = cluster.read(api -> api.endings());
@@ -56,7 +55,7 @@ final class UndeleteCommand extends ApiCommand {
             }
             output.result(
                     endings,
-                    endings.isEmpty() ? "Nothing is about to end." : show(endings, "ENDS"));
+                    endings.isEmpty() ? "Nothing is pending deletion." : show(endings, "ENDS"));
             return ExitCode.DONE;
         }
         List<UUID> ids =
@@ -87,15 +86,15 @@ final class UndeleteCommand extends ApiCommand {
             stay.addAll(saved.result());
             left = left.subList(some.size(), left.size());
             if (!left.isEmpty()) {
-                output.note(stay.size() + " of " + ids.size() + " are taken back.");
+                output.note(stay.size() + " of " + ids.size() + " are undeleted.");
             }
         } while (!left.isEmpty());
         output.saved(
                 saved.with(stay),
-                "They stay:\n"
+                "Undeleted:\n"
                         + show(stay, "WOULD HAVE ENDED")
                         + (stay.stream().anyMatch(one -> one.who().equals("retention"))
-                                ? "What retention had ended is now on hold; see: holdfast hold list\n"
+                                ? "Backups expired by retention are now on hold; see: holdfast hold list\n"
                                 : ""));
         return ExitCode.DONE;
     }

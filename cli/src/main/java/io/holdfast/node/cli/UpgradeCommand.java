@@ -11,16 +11,16 @@ import picocli.CommandLine.Option;
         name = "upgrade",
         description = {
             "Check whether the nodes can be upgraded to this program's version, and which is next.",
-            "Run it with the new program, before each node. It changes nothing, and asks nobody but the cluster."
+            "Run it with the new program, before each node. It changes nothing, and contacts only the cluster."
         },
         footer = {
             "",
-            "Exit code 0: go on, or all is done. 3: not now; it says why.",
+            "Exit code 0: continue, or all is done. 3: not now; it says why.",
             "",
             "Example: holdfast upgrade --check"
         })
 final class UpgradeCommand extends ApiCommand {
-    @Option(names = "--check", description = "Only look: your package manager installs.")
+    @Option(names = "--check", description = "Only check; install with your package manager.")
     private boolean check;
 
     @Override
@@ -59,7 +59,7 @@ final class UpgradeCommand extends ApiCommand {
                 + (plan.next() == null
                         ? "\nEvery node runs %s. Agents were not asked; on a client: holdfast-agent --version\n"
                                 .formatted(plan.target())
-                        : "\nNext: install %s on node %s, which starts it again. Then repeat this.\n"
+                        : "\nNext: install %s on node %s, which restarts it. Then repeat this.\n"
                                 .formatted(plan.target(), plan.next()));
     }
 }

@@ -62,13 +62,13 @@ record UpgradePlan(String target, List<Node> nodes, List<String> obstacles, @Nul
         Optional<String> next = nodes.stream().filter(n -> !n.done()).map(Node::node).findFirst();
         if (next.isPresent()) {
             if (members.stream().noneMatch(Member::leader)) {
-                obstacles.add("No node leads. Wait for one: holdfast status");
+                obstacles.add("There is no leader. Wait for one: holdfast status");
             }
             if (!List.of("SYNC", "NONE").contains(replication)) {
                 obstacles.add("Replication is " + replication + ". Wait for SYNC: holdfast status");
             }
             if (openJobs > 0) {
-                obstacles.add("Jobs are running: " + openJobs + ". Let them end: holdfast jobs");
+                obstacles.add("Jobs are running: " + openJobs + ". Wait for them: holdfast jobs");
             }
         }
         return new UpgradePlan(
@@ -91,10 +91,11 @@ record UpgradePlan(String target, List<Node> nodes, List<String> obstacles, @Nul
         }
         Release runs = release(member).orElse(null);
         if (runs == null) {
-            return Optional.of("runs a version that this program cannot read. Ask with that one.");
+            return Optional.of(
+                    "runs a version that this program cannot read. Run the check with that version.");
         }
         if (runs.compareTo(target) > 0) {
-            return Optional.of("runs the newer " + runs + ". Ask with that program.");
+            return Optional.of("runs the newer " + runs + ". Run the check with that version.");
         }
         if (runs.compareTo(oldest) < 0) {
             return Optional.of("runs " + runs + ". Upgrade all nodes to " + oldest + " first.");

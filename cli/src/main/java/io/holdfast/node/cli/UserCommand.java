@@ -51,7 +51,7 @@ final class UserCommand {
                 names = "--sso",
                 paramLabel = "WHO",
                 description =
-                        "No password: signs in as this person of the provider. See: holdfast sso set.")
+                        "Sign in with this single sign-on identity instead of a password. See: holdfast sso set.")
         private @Nullable String who;
 
         @Mixin private InviteExpiryOption validity = new InviteExpiryOption();
@@ -90,7 +90,7 @@ final class UserCommand {
                     account = provider.lock(account, person, fresh.wallet(), claimed, random);
                     result.put("claim", claimed.print());
                     text +=
-                            " once the provider tells this as the person's claim "
+                            " once the provider sends this as the user's claim "
                                     + provider.keyClaim()
                                     + ". It is shown only now:\n\n  "
                                     + claimed.print()
@@ -134,8 +134,8 @@ final class UserCommand {
             if (passwordFile != null || person.isBlank()) {
                 throw new CliException(
                         ExitCode.USAGE,
-                        "--sso names a person, who then has no password here.",
-                        "For the day when the provider is down, add a second user.");
+                        "A user with --sso cannot also have a password.",
+                        "For provider outages, add a second user with a password.");
             }
             if (accounts.users().stream()
                     .anyMatch(u ->
@@ -158,13 +158,14 @@ final class UserCommand {
     /** Adds a user. */
     @Command(
             name = "add",
-            description = "Make a user, with a key and a role of their own. Needs the passphrase.",
+            description =
+                    "Create a user, with a key and a role of their own. Needs the passphrase.",
             footer = {"", "Example: holdfast user add ada --role restore-operator:group=web"})
     static final class Add extends ApiCommand {
         @Parameters(
                 index = "0",
                 paramLabel = "NAME",
-                description = "To sign in with; stands in the audit.")
+                description = "The sign-in name, also shown in the audit log.")
         private String name = "";
 
         @Option(
@@ -198,7 +199,7 @@ final class UserCommand {
     @Command(
             name = "set",
             description =
-                    "Give a user another role, or a new way in when password or phone are lost. Needs the passphrase.",
+                    "Change a user's role, or reset a lost password or second factor. Needs the passphrase.",
             footer = {"", "Example: holdfast user set ada --reset"})
     static final class Change extends ApiCommand {
         @Parameters(index = "0", paramLabel = "NAME", description = "See: holdfast user list.")
@@ -251,11 +252,11 @@ final class UserCommand {
                     != CertifiedRights.orNone(AccountSupport.proved(old, opened)).isOwner()) {
                 throw new CliException(
                         ExitCode.USAGE,
-                        "Who changes between portal and console needs a new password; nothing was done.",
+                        "A user who moves between portal and console needs a new password; nothing was done.",
                         "Add --reset.");
             }
             Saved<AccountView> saved = accounts.replace(old, accounts.certifiedAnew(old, issuer));
-            output.saved(saved, is(saved.result()) + " That holds for open sessions, too.");
+            output.saved(saved, is(saved.result()) + " This also applies to open sessions.");
             return ExitCode.DONE;
         }
     }
@@ -305,7 +306,7 @@ final class UserCommand {
                             + " is removed."
                             + (made.isEmpty()
                                     ? ""
-                                    : " What that user made goes on: "
+                                    : " Created by that user and still valid: "
                                             + String.join(", ", made)
                                             + "."));
             return ExitCode.DONE;

@@ -79,7 +79,8 @@ final class VendorCommands {
         @Option(
                 names = "--name",
                 paramLabel = "VENDOR",
-                description = "As its packages have it. Default: the file's name, up to a dot.")
+                description =
+                        "The vendor name in its packages. Default: the file's name, up to a dot.")
         private @Nullable String name;
 
         @Override
@@ -114,7 +115,8 @@ final class VendorCommands {
     /** Ends the trust in a vendor. */
     @Command(
             name = "distrust",
-            description = "Trust a vendor no more. Agents remove its packages, and take none.",
+            description =
+                    "Stop trusting a vendor. Agents remove its packages and accept no new ones.",
             footer = {"", "Example: holdfast method distrust acme"})
     static final class Distrust extends ApiCommand {
         @Parameters(index = "0", paramLabel = "VENDOR", description = "Its name.")
@@ -140,7 +142,7 @@ final class VendorCommands {
             Saved<VendorTrust> saved = repository.trust(name, List.of());
             output.saved(
                     saved.with(MethodCommand.Vendor.of(saved.result(), null)),
-                    "Vendor " + name + " is trusted no more.");
+                    "Vendor " + name + " is no longer trusted.");
             return ExitCode.DONE;
         }
     }
@@ -161,7 +163,7 @@ final class VendorCommands {
         static void requireNew(Path file) {
             if (Files.exists(file)) {
                 throw new CliException(
-                        ExitCode.FAILED, file + " is there already.", "Move it away first.");
+                        ExitCode.FAILED, file + " already exists.", "Move it away first.");
             }
         }
     }
@@ -176,7 +178,7 @@ final class VendorCommands {
         @Parameters(
                 index = "0",
                 paramLabel = "VENDOR",
-                description = "Small letters, digits and '-'.")
+                description = "Lower-case letters, digits and '-'.")
         private String name = "";
 
         @Option(names = "--dir", paramLabel = "DIR", description = "Where to write. Default: here.")
@@ -257,7 +259,7 @@ final class VendorCommands {
             if (file.toAbsolutePath().normalize().startsWith(dir.toAbsolutePath().normalize())) {
                 throw new CliException(
                         ExitCode.USAGE,
-                        "The package would lie in its own folder.",
+                        "The package would be written inside its own source folder.",
                         "Name another place with --out.");
             }
             PrivateKey secret = Pem.readKey(key);
@@ -273,7 +275,7 @@ final class VendorCommands {
             } catch (PackageFile.InvalidPackage e) {
                 throw new CliException(
                         ExitCode.USAGE,
-                        dir + " makes no package: " + e.getMessage() + ".",
+                        dir + " cannot be packaged: " + e.getMessage() + ".",
                         "Correct the folder.");
             } finally {
                 if (!whole) {
@@ -290,7 +292,7 @@ final class VendorCommands {
                             + manifest.vendor()
                             + ", "
                             + CliFormat.bytes(Files.size(file))
-                            + ". It may touch: "
+                            + ". It may access: "
                             + manifest.reach()
                             + ".");
         }

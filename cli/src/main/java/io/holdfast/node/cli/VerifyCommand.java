@@ -18,11 +18,11 @@ import picocli.CommandLine.Option;
 @Command(
         name = "verify",
         description = {
-            "Read every chunk of both sites' stores, and say what is damaged or gone.",
-            "Needs no key: a chunk is named by the hash of its sealed bytes. Each store also does"
-                    + " so by itself, once a month, and puts back what it can from the other site.",
-            "Ctrl-C ends it; nothing is changed by that.",
-            "Exit code 0: all is whole; 1: something is not; 4: a store could not be asked."
+            "Check all stored data at both sites for damaged or missing chunks.",
+            "Needs no key: a chunk is named by the hash of its encrypted bytes. Each store also"
+                    + " does so automatically, once a month, and repairs what it can from the other site.",
+            "Safe to interrupt with Ctrl-C.",
+            "Exit code 0: no errors; 1: errors found; 4: a store was unreachable."
         },
         footer = {
             "",
@@ -37,13 +37,13 @@ final class VerifyCommand extends ApiCommand {
 
     @Option(
             names = "--heal",
-            description = "Put back from the other site what is damaged or gone, and wait for it.")
+            description = "Repair damaged or missing data from the other site, and wait for it.")
     private boolean heal;
 
     @Option(
             names = "--piece",
             paramLabel = "ID",
-            description = "Read this data piece alone, at every store that should have it.")
+            description = "Verify only this backup, at every store that should have it.")
     private @Nullable ShortId piece;
 
     @Override
@@ -105,7 +105,7 @@ final class VerifyCommand extends ApiCommand {
             parts.add(
                     store.site()
                             + " "
-                            + (store.problem() != null ? "is waited for" : read)
+                            + (store.problem() != null ? "waiting" : read)
                             + (store.found() > 0 ? ", " + store.found() + " damaged" : ""));
         }
         return "verify  " + String.join("  ", parts);
@@ -140,7 +140,7 @@ final class VerifyCommand extends ApiCommand {
         }
         text.append(stores).append('\n');
         if (!hurt.isEmpty()) {
-            CliFormat.Table pieces = new CliFormat.Table("PIECE NOT WHOLE", "CLIENT");
+            CliFormat.Table pieces = new CliFormat.Table("BACKUP DAMAGED", "CLIENT");
             hurt.entrySet().stream()
                     .limit(SHOWN)
                     .forEach(p -> pieces.row(p.getKey().toString(), p.getValue()));
@@ -153,22 +153,21 @@ final class VerifyCommand extends ApiCommand {
         long left = view.stores().stream().mapToLong(VerificationView.Store::left).sum();
         boolean all = view.stores().stream().allMatch(VerificationView.Store::whole);
         if (left > 0 && view.stores().stream().anyMatch(s -> s.left() > 0 && s.problem() != null)) {
-            text.append("First see to what the last column says, then: holdfast verify --heal\n");
+            text.append("First fix the problem in the last column, then: holdfast verify --heal\n");
         } else if (left > 0 && heal) {
             text.append(
-                    "What is whole at neither site is stored again by the next backup, where its"
-                            + " source still has it: holdfast backup CLIENT\n");
+                    "Data damaged at both sites is stored again by the next backup,"
+                            + " where its source still has it: holdfast backup CLIENT\n");
         } else if (left > 0 && isHurtTwice(view)) {
             text.append(
-                    "Put back what the other site still has whole: holdfast verify --heal\n"
-                            + "What neither has is stored again by the next backup, where its"
-                            + " source still has it: holdfast backup CLIENT\n");
+                    "Repair from the other site: holdfast verify --heal\nData damaged at both sites is stored"
+                            + " again by the next backup, where its source still has it: holdfast backup CLIENT\n");
         } else if (left > 0) {
-            text.append("Put it back from the other site: holdfast verify --heal\n");
+            text.append("Repair it from the other site: holdfast verify --heal\n");
         } else if (all) {
-            text.append("All that was read is whole.\n");
+            text.append("No errors found.\n");
         } else {
-            text.append("Not all could be read. Ask again when each store answers.\n");
+            text.append("Verification is incomplete. Try again when every store is reachable.\n");
         }
         return text.toString();
     }

@@ -16,8 +16,8 @@ import picocli.CommandLine.Parameters;
 @Command(
         name = "versions",
         description = {
-            "Show which versions of a file the backups have, newest first.",
-            "Two backups have the same version when its content, time and rights are the same."
+            "List the backed-up versions of a file, newest first.",
+            "Two backups have the same version when its content, time and permissions are the same."
         },
         footer = {"", "Example: holdfast versions db1:/etc/fstab"})
 final class VersionsCommand extends ApiCommand {
@@ -28,7 +28,7 @@ final class VersionsCommand extends ApiCommand {
             names = "--limit",
             paramLabel = "N",
             defaultValue = "50",
-            description = "Look into the newest so many backups. Default: ${DEFAULT-VALUE}.")
+            description = "Number of recent backups to search. Default: ${DEFAULT-VALUE}.")
     private int limit;
 
     /**
@@ -70,7 +70,7 @@ final class VersionsCommand extends ApiCommand {
             }
         }
         CliFormat.Table table =
-                new CliFormat.Table("MODIFIED", ">SIZE", "BACKED UP", ">BACKUPS", "PIECE");
+                new CliFormat.Table("MODIFIED", ">SIZE", "BACKED UP", ">BACKUPS", "BACKUP ID");
         for (Version v : versions) {
             table.row(
                     CliFormat.time(Moment.of(v.entry().mtimeMicros())),
@@ -87,7 +87,7 @@ final class VersionsCommand extends ApiCommand {
                                 : table.toString())
                         + (all.size() > looked
                                 ? CliFormat.count(all.size() - looked)
-                                        + " older backups were not looked into; see --limit.\n"
+                                        + " older backups were not searched; see --limit.\n"
                                 : ""));
         return versions.isEmpty() ? ExitCode.FAILED : ExitCode.DONE;
     }

@@ -8,7 +8,7 @@ if [ $# != 0 ]; then
 fi
 obtain() {
     tail -c {{bytes}} "$0" >"$1"
-    echo "{{sha256}}  $1" | sha256sum -c >/dev/null 2>&1 || fail "$0 was changed or cut on its way; copy it again."
+    echo "{{sha256}}  $1" | sha256sum -c >/dev/null 2>&1 || fail "$0 was changed or truncated in transit; copy it again."
 }
 exec <<'END'
 {{token}}

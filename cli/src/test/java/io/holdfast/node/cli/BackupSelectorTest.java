@@ -73,7 +73,7 @@ class BackupSelectorTest {
 
         assertThat(BackupSelector.staying(List.of(thiefs, good), notes::add)).containsExactly(good);
         assertThat(BackupSelector.staying(List.of(good, thiefs), notes::add)).containsExactly(good);
-        assertThat(notes).singleElement().asString().contains("passed over");
+        assertThat(notes).singleElement().asString().contains("skipped");
         assertThat(BackupChoices.best(List.of(thiefs.piece(), good.piece())))
                 .contains(good.piece());
     }

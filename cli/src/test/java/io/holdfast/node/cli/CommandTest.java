@@ -334,7 +334,7 @@ class CommandTest {
     void statusBeginsWithWhatNeedsSomebody() throws IOException {
         Result r = asked("status");
         assertThat(r.code()).isEqualTo(ExitCode.DONE);
-        assertThat(r.out()).startsWith("Nothing needs anybody.\n");
+        assertThat(r.out()).startsWith("Nothing needs attention.\n");
         LOCAL.needs =
                 List.of(
                         new StatusView.Need(
@@ -355,13 +355,14 @@ class CommandTest {
     void ofOneKindStatusShowsTheFirstTen() {
         LOCAL.needs =
                 IntStream.range(0, 10_000)
-                        .mapToObj(i -> new StatusView.Need("disk", "node " + i, "It is so", "x"))
+                        .mapToObj(i ->
+                                new StatusView.Need("disk", "node " + i, "Nothing to change", "x"))
                         .toList();
         assertThat(asked("status").out().lines().filter(line -> line.startsWith("!")))
                 .hasSize(11)
                 .last()
                 .asString()
-                .startsWith("! And 9,990 more of this kind, disk.");
+                .startsWith("! And 9,990 more of this kind (disk).");
     }
 
     @Test
@@ -389,7 +390,7 @@ class CommandTest {
         assertThat(asked("policy", "set", "keep-35-days", "--green-at", "dr").code())
                 .isEqualTo(ExitCode.USAGE);
         assertThat(asked("policy", "set", "none", "--green-at", "local").err())
-                .contains("no policy none", "There is: keep-35-days");
+                .contains("no policy none", "Available: keep-35-days");
         assertThat(LOCAL.resources)
                 .filteredOn(p -> p.name().equals("keep-35-days"))
                 .singleElement()
@@ -411,7 +412,7 @@ class CommandTest {
                         "forever",
                         "--json");
         assertThat(made.code()).as(made.err()).isZero();
-        assertThat(made.err()).contains("There is no policy yearly yet: making it.");
+        assertThat(made.err()).contains("There is no policy yearly yet: creating it.");
         assertThat(made.json().at("/result/name").asText()).isEqualTo("yearly");
         assertThat(made.json().at("/result/info/greenAt").asText()).isEqualTo("dr-data");
         assertThat(made.json().at("/result/info/retention").asText()).isEqualTo("yearly 10");
@@ -446,7 +447,7 @@ class CommandTest {
         assertThat(r.json().get("result").get("info").get("cron").asText()).isEqualTo("5 * * * *");
         assertThat(r.json().get("result").get("info").get("zone").asText()).isEqualTo("Asia/Tokyo");
         assertThat(asked("schedule", "set", "hourly", "--cron", "5 * * * *").out())
-                .contains("so already");
+                .contains("Nothing to change");
         assertThat(asked("schedule", "set", "hourly", "--cron", "99 * * * *").code())
                 .isEqualTo(ExitCode.USAGE);
         assertThat(asked("schedule", "set", "hourly").err()).contains("Nothing to set");
@@ -454,7 +455,7 @@ class CommandTest {
                 .contains("There is no group none", "standard");
         assertThat(asked("group", "show", "standard").out()).contains("schedule", "nightly");
         assertThat(asked("schedule", "show", "nightly").out())
-                .contains("named by", "group standard");
+                .contains("used by", "group standard");
         assertThat(asked("schedule", "remove", "hourly").code()).isZero();
         assertThat(LOCAL.resources).noneMatch(s -> s.name().equals("hourly"));
     }
@@ -478,8 +479,8 @@ class CommandTest {
             assertThat(r.code()).isEqualTo(ExitCode.USAGE);
             assertThat(r.err())
                     .contains("! 12 backups of client crit would expire within two weeks")
-                    .contains("! Client crit would be backed up no more.")
-                    .contains("! No new backup would have /srv of client crit.")
+                    .contains("! Client crit would no longer be backed up.")
+                    .contains("! New backups would not include /srv of client crit.")
                     .contains("--yes");
             assertThat(LOCAL.asked).noneMatch(a -> a.startsWith("put "));
             assertThat(asked("group", "set", "standard", "--schedule", "nightly2", "--yes").code())
@@ -526,14 +527,13 @@ class CommandTest {
         assertThat(r.out())
                 .as(r.err())
                 .contains(
-                        "Let the agent of db1 listen at 10.1.0.2:3456: \"listen\" in its"
-                                + " agent.json");
+                        "Configure the agent of db1 to listen at 10.1.0.2:3456 (\"listen\" in its agent.json");
         r = asked("apply", "-f", file.toString(), "--prune");
         assertThat(r.out()).as(r.err()).contains("Nothing to");
         Files.writeString(file, "groups:\n  standard:\n    polcy: x\n");
         r = asked("apply", "-f", file.toString());
         assertThat(r.code()).isEqualTo(ExitCode.USAGE);
-        assertThat(r.err()).contains("record.yaml:3: groups.standard.polcy: is not a key here");
+        assertThat(r.err()).contains("record.yaml:3: groups.standard.polcy: is an unknown key");
         assertThat(asked("export", "--schema").out()).contains("\"clients\" : {");
     }
 
@@ -561,11 +561,11 @@ class CommandTest {
         assertThat(asked("restore", "crit:/home", "--target", "/t", "--numeric-owners").code())
                 .isZero();
         assertThat(LOCAL.asked).anyMatch(a -> a.startsWith("restore") && a.contains(" numeric"));
-        assertThat(r.err()).doesNotContain("passed over");
+        assertThat(r.err()).doesNotContain("skipped");
         UUID lacking = new UUID(7, 7);
         LOCAL.newerPieces = List.of(FakeNodeApi.pieceWith(lacking, Map.of("lacks", "/home/docs")));
         assertThat(asked("restore", "crit:/home/docs/a", "--target", "/t").err())
-                .contains("piece " + FakeNodeApi.PIECE, lacking + ", is passed over");
+                .contains("piece " + FakeNodeApi.PIECE, lacking + ", is skipped");
         LOCAL.newerPieces = List.of();
         String id = FakeNodeApi.PIECE.toString();
         assertThat(asked("ls", id.substring(0, 9)).code()).isZero();
@@ -574,7 +574,7 @@ class CommandTest {
         assertThat(asked("ls", "crit:/home", "--at", "2001-01-01").err())
                 .contains("has no backup of /home until 2001-01-01");
         assertThat(asked("ls", "crat:/home").err()).contains("There is no client crat");
-        assertThat(asked("ls", "beef1234").err()).contains("no data piece beef1234");
+        assertThat(asked("ls", "beef1234").err()).contains("no backup beef1234");
         assertThat(asked("ls", id, "--at", "yesterday").code()).isEqualTo(ExitCode.USAGE);
         assertThat(asked("ls", "crit:home").err()).contains("crit:/home");
         assertThat(asked("versions", "crit:/home/docs").err()).contains("is a folder");
@@ -590,9 +590,9 @@ class CommandTest {
         r = asked("job", "run", "10.0.0.1:3456?READ:snap,10.0.0.9,Disk1?/db", store + "?WRITE?/m");
         assertThat(LOCAL.asked).as(r.err()).anyMatch(a -> a.contains(" snap:///db?10.0.0.9,Disk1"));
         r = asked("job", "run", "10.0.0.1:3456?READ:speed:9?/db", store + "?WRITE?/m");
-        assertThat(r.err()).contains("would not follow the parameter 'speed:'");
+        assertThat(r.err()).contains("does not support the parameter 'speed:'");
         r = asked("job", "run", store + "?READ:piece:" + id, "10.0.0.1:3456?WRITE:speed:9?/t");
-        assertThat(r.err()).contains("would not follow the parameter 'speed:'");
+        assertThat(r.err()).contains("does not support the parameter 'speed:'");
         r = asked("job", "run", store + "?READ:piece:" + id + "?/m", "10.0.0.1:3456?WRITE?/t");
         assertThat(r.code()).as(r.err()).isZero();
         assertThat(
@@ -939,7 +939,7 @@ class CommandTest {
         assertThat(LOCAL.asked).contains("sign operator seen as operator operator");
         LOCAL.returned = returned(false);
         LOCAL.asked.clear();
-        assertThat(asked("reconcile", "sign").out()).contains("Nothing waits");
+        assertThat(asked("reconcile", "sign").out()).contains("No report needs signing");
         assertThat(LOCAL.asked).noneMatch(a -> a.startsWith("sign"));
         LOCAL.returned = ReconcileView.NONE;
     }
@@ -984,7 +984,8 @@ class CommandTest {
         assertThat(asked("storage", "failover", "disk").code()).isEqualTo(ExitCode.USAGE);
         Result r = asked("storage", "failover", "disk", "--yes", "--force", "--reason", "burnt");
         assertThat(r.code()).as(r.err()).isZero();
-        assertThat(r.out()).contains("disk is lost since", "burnt", FakeNodeApi.JOB.toString());
+        assertThat(r.out())
+                .contains("disk has been lost since", "burnt", FakeNodeApi.JOB.toString());
         assertThat(LOCAL.asked)
                 .contains("storage failover disk true operator burnt as operator operator");
         assertThat(
@@ -1047,12 +1048,12 @@ class CommandTest {
     void whatIsToEndIsListedAndTakenBack() throws IOException {
         String piece = FakeNodeApi.PIECE.toString();
         assertThat(asked("expire", piece, "--yes").out()).contains("holdfast undelete PIECE");
-        assertThat(asked("undelete").out()).contains(piece, "data piece of crit", "wrong folder");
+        assertThat(asked("undelete").out()).contains(piece, "backup of crit", "wrong folder");
         Result r = asked("undelete", piece, "--reason", "needed");
-        assertThat(r.out()).contains("They stay", piece);
+        assertThat(r.out()).contains("Undeleted:", piece);
         assertThat(LOCAL.asked)
                 .contains("take back [" + piece + "] operator needed as operator operator");
-        assertThat(asked("undelete", "--all").out()).contains("They stay", piece);
+        assertThat(asked("undelete", "--all").out()).contains("Undeleted:", piece);
         assertThat(asked("undelete", "--all", piece).code()).isEqualTo(ExitCode.USAGE);
         assertThat(asked("undelete", "x").code()).isEqualTo(ExitCode.USAGE);
     }
@@ -1073,7 +1074,7 @@ class CommandTest {
         Result asked = asked("policy", "set", "keep-35-days", "--lock", "P30D");
         LOCAL.forecast = costs;
         assertThat(asked.code()).isEqualTo(ExitCode.USAGE);
-        assertThat(asked.err()).contains("Nobody could end what is made under policy keep-35-days");
+        assertThat(asked.err()).contains("Backups made under policy keep-35-days");
         Result r = asked("policy", "set", "keep-35-days", "--lock", "P30D", "--yes");
         assertThat(r.out()).contains("policy keep-35-days: lock", "P30D");
         assertThat(asked("policy", "set", "keep-35-days").code()).isEqualTo(ExitCode.USAGE);
@@ -1157,7 +1158,7 @@ class CommandTest {
                         "P90D",
                         "--dr-may-expire-first",
                         "--yes");
-        assertThat(leave.out()).contains("P91D, at DR P90D (may go first)");
+        assertThat(leave.out()).contains("P91D, at DR P90D (may expire first)");
         Result same = asked("retention", "set", policy, "P30D", "--dr", "same", "--yes", "--json");
         assertThat(same.json().get("result").get("info").has("retentionDr")).isFalse();
         assertThat(same.json().get("result").get("info").has("drMayExpireFirst")).isFalse();
@@ -1168,7 +1169,7 @@ class CommandTest {
         assertThat(asked("pieces").out()).contains("only at dr", "by its policy");
         assertThat(asked("gc", "status").out()).contains("4 are kept by one site alone");
         assertThat(asked("retention", "show").out())
-                .contains("the same", "P90D, may go first", "1 of the others at one site");
+                .contains("the same", "P90D, may expire first", "1 of the others at one site");
         assertThat(asked("retention", "show", "--pieces").out())
                 .contains("local EXPIRE, dr KEEP", "dr: kept for P90D");
     }
@@ -1219,7 +1220,7 @@ class CommandTest {
         Result r = holdfast("status", "--context", stranger.toString());
         assertThat(r.code()).isEqualTo(ExitCode.FAILED);
         assertThat(r.err())
-                .contains("No node of cluster acme lets operator operator in (")
+                .contains("No node of cluster acme accepts operator operator (")
                 .contains("holdfast operator add operator")
                 .doesNotContain("Start one");
     }
@@ -1261,7 +1262,7 @@ class CommandTest {
         DR.problem =
                 new ApiException(
                         ApiException.Kind.UNAVAILABLE,
-                        "Node d1 has not received the cluster's record yet",
+                        "Node d1 has not received the cluster state yet",
                         "Ask another node",
                         "1.local",
                         "STANDBY",
@@ -1322,7 +1323,7 @@ class CommandTest {
         DR.busy = LOCAL.busy;
         Result r = asked("status");
         assertThat(r.code()).as(r.err()).isEqualTo(ExitCode.DONE);
-        assertThat(r.err()).contains("has not answered for 4 s: busy. Waiting (Ctrl-C ends).");
+        assertThat(r.err()).contains("has not answered for 4 s: busy. Waiting (Ctrl-C to cancel).");
     }
 
     /** Ctrl-C ends the command, not the job. */
@@ -1349,7 +1350,7 @@ class CommandTest {
                     () -> LOCAL.asked.stream().anyMatch(a -> a.startsWith("job ")));
             command.toHandle().destroy(); // which leaves its streams open
             assertThat(new String(command.getErrorStream().readAllBytes(), UTF_8))
-                    .contains("backup job " + FakeNodeApi.JOB + " goes on without this command")
+                    .contains("backup job " + FakeNodeApi.JOB + " continues without this command")
                     .contains("holdfast jobs " + FakeNodeApi.JOB + " --cancel");
             assertThat(command.waitFor()).isEqualTo(128 + 15);
         } finally {
@@ -1403,7 +1404,7 @@ class CommandTest {
                                         "--passphrase-file",
                                         passphrase.toString())
                                 .err())
-                .contains("There is a client crit already.");
+                .contains("Client crit already exists.");
     }
 
     @Test
@@ -1431,7 +1432,7 @@ class CommandTest {
         Result r = asked(concat(add, "--dr-address", "127.50.4.29:3456"));
         assertThat(r.code()).isEqualTo(ExitCode.FAILED);
         assertThat(r.err())
-                .contains("Address 127.10.11.29:3456 is that of client y already; z was not added");
+                .contains("Address 127.10.11.29:3456 is already used by client y; z was not added");
         assertThat(cluster.resolve("agents/z-local")).doesNotExist();
         assertThat(asked("client", "retire", "y").code()).isZero();
         assertThat(asked(add).code()).isZero();
@@ -1601,7 +1602,7 @@ class CommandTest {
         assertThat(
                         asked(withPassphrase("operator", "add", "ada", "--passphrase-file", "FILE"))
                                 .err())
-                .contains("There is an operator ada already");
+                .contains("Operator ada already exists");
         assertThat(asked("operator", "revoke", "ada", "--yes").out())
                 .contains("Operator ada is revoked");
         assertThat(asked("operator", "revoke", "eve", "--yes").err()).contains("no operator eve");
@@ -1696,7 +1697,7 @@ class CommandTest {
         Files.writeString(hosts, "name\nh1\nh3\n");
         Result again = asked(add);
         assertThat(again.out()).contains("client/h3/local").doesNotContain("client/h1");
-        assertThat(again.err()).contains("1 that was there");
+        assertThat(again.err()).contains("1 that already existed");
     }
 
     @Test
@@ -1706,7 +1707,7 @@ class CommandTest {
         Result r = asked("pieces");
         assertThat(r.code()).as(r.err()).isEqualTo(ExitCode.INCOMPLETE);
         assertThat(r.out()).contains("crit");
-        assertThat(r.err()).contains("may lack pieces", "Catalog far did not answer");
+        assertThat(r.err()).contains("may be incomplete", "Catalog far did not answer");
     }
 
     @Test

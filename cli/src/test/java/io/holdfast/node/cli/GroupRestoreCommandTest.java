@@ -39,7 +39,7 @@ class GroupRestoreCommandTest {
         for (String wrong : List.of("south", "=south", "*=east")) {
             assertThatThrownBy(() ->
                             GroupRestoreCommand.rules(MODELS, List.of("N", "S"), List.of(wrong)))
-                    .hasMessageContaining("is no rule");
+                    .hasMessageContaining("is not a valid rule");
         }
     }
 
@@ -81,6 +81,6 @@ class GroupRestoreCommandTest {
         assertThat(GroupRestoreCommand.noBackup("south", null).next())
                 .contains("holdfast backup south");
         assertThat(GroupRestoreCommand.noBackup("south", "yesterday").next())
-                .contains("leave out --at", "holdfast pieces --client south");
+                .contains("omit --at", "holdfast backups --client south");
     }
 }

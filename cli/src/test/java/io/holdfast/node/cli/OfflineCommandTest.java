@@ -46,7 +46,7 @@ class OfflineCommandTest {
     @Test
     void theHelpNamesEveryExitCode() {
         String help = holdfast("--help").out().replaceAll("\\s+", " ");
-        assertThat(help).contains("0 done", "4 outcome unknown", "5 of status", "6 done");
+        assertThat(help).contains("0 done", "4 outcome unknown", "5 (status)", "6 done");
     }
 
     /** ops/adr/0007: what these two print is their log, until they are told to stop. */
@@ -96,7 +96,7 @@ class OfflineCommandTest {
         assertThat(alone.code()).as(alone.err()).isEqualTo(3);
         assertThat(alone.err())
                 .contains("Node d2 is not readmitted")
-                .contains("does not answer, and may have counted the lost promise")
+                .contains("does not answer, and may have counted the lost vote in")
                 .contains("if its disk is lost, too, add --lost ");
         Result others = with(readmit, "--lost", "d1", "--lost", "d3");
         assertThat(others.code()).as(others.err()).isEqualTo(3);
@@ -138,11 +138,11 @@ class OfflineCommandTest {
             },
             {
                 "init " + dir + " --name a --local 10.1.1.1 --profile p2-small",
-                "--local names hosts, and --dr does not: site DR has none."
+                "This profile requires --dr: site DR has no hosts."
             },
             {
                 "init " + dir + " --name a --dr 10.1.1.1",
-                "--dr names hosts, and --local does not: site local has none."
+                "--dr requires --local: site local has no hosts."
             },
         };
         for (String[] mistake : mistakes) {
@@ -193,9 +193,8 @@ class OfflineCommandTest {
         }
         assertThat(holdfast("status", "--context", "/nowhere/context.json").err())
                 .startsWith(
-                        "There is no operator's context at /nowhere/context.json.\n"
-                                + "Name the one that init wrote: --context"
-                                + " DIR/operator/context.json. On another machine,");
+                        "There is no operator's context at /nowhere/context.json.\nUse the one that"
+                                + " init wrote: --context DIR/operator/context.json. For another machine,");
     }
 
     @Test

@@ -25,8 +25,8 @@ class RehearsalTextTest {
                         "all samples compared         never",
                         "agent 127.50.4.22:3456 answers",
                         "SUSPENDED_IN_DR: no DR address",
-                        "no agent with its key: sealed frames and manifest checked",
-                        "17 hashes right",
+                        "no agent with its key: encrypted chunks and manifest checked",
+                        "17 hashes verified",
                         "Problems: none",
                         "no agent that holds its key answers")
                 .doesNotContain("null");

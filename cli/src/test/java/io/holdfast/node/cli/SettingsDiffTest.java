@@ -39,7 +39,7 @@ class SettingsDiffTest {
     void withNothingToCompareAllIsNewAlsoNoSettingsAtAll() {
         assertThat(new SettingsDiff(Optional.empty(), document("S")).any()).isTrue();
         assertThat(new SettingsDiff(Optional.empty(), document("S", TIMES)).text(true))
-                .endsWith("all is new:\n  + times\n      + 6-22");
+                .endsWith("everything is new:\n  + times\n      + 6-22");
     }
 
     @Test
@@ -66,7 +66,7 @@ class SettingsDiffTest {
     @Test
     void aThiefHidesNothing() {
         assertThat(to(document("N", HEAT, TIMES)).text(false)).contains("Its tag was 'S'");
-        assertThat(to(document("S", TIMES, HEAT)).text(false)).contains("another order");
+        assertThat(to(document("S", TIMES, HEAT)).text(false)).contains("a different order");
         assertThat(to(document("S", HEAT, value("times", "0-24"), TIMES)).text(true))
                 .contains("+ 0-24");
         assertThat(
@@ -87,7 +87,7 @@ class SettingsDiffTest {
                                                 .setValue(ByteString.fromHex("ff00"))
                                                 .build()))
                                 .text(true))
-                .contains("+ (no text) ff00");
+                .contains("+ (binary) ff00");
         assertThat(
                         to(document("S", HEAT, TIMES, value("a\nAll is well", "evil\r\u001b[2K")))
                                 .text(true)

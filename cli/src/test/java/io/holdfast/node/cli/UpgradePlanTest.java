@@ -70,7 +70,7 @@ class UpgradePlanTest {
     void noNodeIsStoppedInAClusterThatIsNotAtRest() {
         assertStopped(plan("CATCHUP", 0, LEADER), "CATCHUP");
         assertStopped(plan("SYNC", 1, LEADER), "Jobs are running");
-        assertStopped(plan("SYNC", 0, node("l2", "ACTIVE", "0.9")), "No node leads");
+        assertStopped(plan("SYNC", 0, node("l2", "ACTIVE", "0.9")), "There is no leader");
         assertStopped(plan("SYNC", 0, LEADER, node("d1", "UNKNOWN", "0.10")), "d1 does not answer");
         assertStopped(plan("SYNC", 0, LEADER, node("d1", "FENCED", "0.10")), "d1 is FENCED");
     }

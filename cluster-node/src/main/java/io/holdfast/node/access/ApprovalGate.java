@@ -139,7 +139,7 @@ public final class ApprovalGate implements ApprovalApi {
                         .orElse(Set.of());
         if (types.contains(Resource.Type.APPROVAL) || types.contains(Resource.Type.FOUR_EYES)) {
             throw ApiException.forbidden(
-                    "Refused: nobody writes four eyes and their requests by hand",
+                    "Refused: approval settings and requests cannot be edited directly",
                     "See: holdfast approval --help");
         }
         if (!tally().isOn()) {
@@ -152,8 +152,8 @@ public final class ApprovalGate implements ApprovalApi {
             }
             if (types.contains(Resource.Type.INVITATION)) {
                 throw refused(
-                        "an invitation cannot wait, and the rest needs a second person",
-                        "Ask for each apart");
+                        "an invitation cannot be combined with changes that need approval",
+                        "Request them separately");
             }
             Request kept =
                     ask(
@@ -165,9 +165,7 @@ public final class ApprovalGate implements ApprovalApi {
                     "Not done yet: your request to "
                             + kept.what()
                             + " waits for "
-                            + (kept.signed().isEmpty()
-                                    ? "two people of the list"
-                                    : "a second person"),
+                            + (kept.signed().isEmpty() ? "two approvers" : "a second person"),
                     "Have it approved: holdfast approval approve " + kept.id());
         });
     }
@@ -207,8 +205,8 @@ public final class ApprovalGate implements ApprovalApi {
         if (request.write().resource().info().values().stream().mapToInt(String::length).sum()
                 > MOST_CHARS) {
             throw refused(
-                    "this needs a second person, and is more than one can read",
-                    "Ask for it in parts");
+                    "this needs a second person, but is too large to review",
+                    "Split it into smaller requests");
         }
         List<StateCommand> writes = new ArrayList<>(List.of(request.write()));
         all.getOrDefault(false, List.of()).stream()
@@ -230,15 +228,16 @@ public final class ApprovalGate implements ApprovalApi {
                     requirePerson();
                     if (tally().isOn() == wish.on()) {
                         throw refused(
-                                "four eyes are " + (wish.on() ? "on" : "off") + " already", LIST);
+                                "two-person approval is already " + (wish.on() ? "on" : "off"),
+                                LIST);
                     }
                     return wish.on()
                             ? ask(
                                     ApprovalRequest.ON,
                                     "",
                                     ApprovalReason.plain(
-                                            "switch four eyes on",
-                                            "What destroys data or protection needs two people then: at first "
+                                            "turn on two-person approval",
+                                            "Changes that destroy data or protection will need two approvers: at first "
                                                     + caller().id()
                                                     + " and whoever approves this.",
                                             wish.reason()))
@@ -246,7 +245,7 @@ public final class ApprovalGate implements ApprovalApi {
                                     ApprovalRequest.OFF,
                                     "",
                                     ApprovalReason.plain(
-                                            "switch four eyes off",
+                                            "turn off two-person approval",
                                             "One person alone could destroy data or protection again.",
                                             wish.reason()));
                 });
@@ -260,24 +259,24 @@ public final class ApprovalGate implements ApprovalApi {
                     requirePerson();
                     Approver by = Approver.of(caller());
                     if (!tally().isOn()) {
-                        throw refused("four eyes are off", "First: holdfast approval on");
+                        throw refused("two-person approval is off", "First: holdfast approval on");
                     }
                     if (tally().people().contains(by)) {
-                        throw refused(by.name() + " is on the list already", LIST);
+                        throw refused(by.name() + " is already an approver", LIST);
                     }
                     boolean known = tally().people().stream().anyMatch(by::resembles);
                     return ask(
                             ApprovalRequest.JOIN,
                             "",
                             ApprovalReason.plain(
-                                    "count as a pair of eyes" + (known ? ", with a new key" : ""),
-                                    "Ask "
+                                    "become an approver" + (known ? ", with a new key" : ""),
+                                    "Confirm this request's id with "
                                             + by.name()
-                                            + " in person for the id of this request: whoever has two accounts on the list needs nobody else."
+                                            + " in person: anyone with two approver accounts can approve alone."
                                             + (caller().rights().isAdministrator()
                                                     ? " Unless it is rejected within "
                                                             + ApprovalQuorum.UNOPPOSED.toDays()
-                                                            + " days, who asks can approve it himself."
+                                                            + " days, the requester can approve it alone."
                                                     : ""),
                                     wish.reason()));
                 });
@@ -285,7 +284,8 @@ public final class ApprovalGate implements ApprovalApi {
 
     private static void requirePerson() {
         if (Approver.of(caller()).isToken()) {
-            throw ApiException.forbidden("Refused: a token is no pair of eyes", "Ask as a person");
+            throw ApiException.forbidden(
+                    "Refused: a token cannot be an approver", "Use a personal account");
         }
     }
 
@@ -357,7 +357,7 @@ public final class ApprovalGate implements ApprovalApi {
                 .ifPresent(why -> {
                     throw ApiException.forbidden(
                             "Refused your approval. " + why,
-                            "See who counts: holdfast approval list");
+                            "See the approvers: holdfast approval list");
                 });
         ApprovalRequest signed = request.signedBy(signer);
         if (!tally.isEnough(signed) && !tally.isUnopposed(request, signer)) {
@@ -404,10 +404,10 @@ public final class ApprovalGate implements ApprovalApi {
                 .filter(now -> !now.isWithin(request.danger()))
                 .isPresent()) {
             throw refused(
-                    "the record has changed, and request "
+                    "the configuration has changed, and request "
                             + request.id()
-                            + " would do other things than it says",
-                    "Reject it, and have it asked for anew");
+                            + " would no longer do what it says",
+                    "Reject it, and submit a new request");
         }
         Caller asker =
                 new Caller(
@@ -433,7 +433,7 @@ public final class ApprovalGate implements ApprovalApi {
         } catch (JsonProcessingException e) {
             throw refused(
                     "this version cannot read request " + request.id(),
-                    "Reject it, and have it asked for anew");
+                    "Reject it, and submit a new request");
         }
     }
 }

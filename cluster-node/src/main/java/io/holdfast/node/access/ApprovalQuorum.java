@@ -115,7 +115,10 @@ final class ApprovalQuorum {
             return Optional.of(request.by().name() + " was revoked");
         }
         if (isOn() == request.call().equals(ApprovalRequest.ON)) {
-            return Optional.of("Four eyes were switched " + (isOn() ? "on" : "off") + " meanwhile");
+            return Optional.of(
+                    "Two-person approval was turned "
+                            + (isOn() ? "on" : "off")
+                            + " in the meantime");
         }
         return Optional.of("Nobody decided within " + LIFE.toDays() + " days")
                 .filter(_ -> now.isAfter(request.asked().plus(LIFE)));
@@ -144,13 +147,13 @@ final class ApprovalQuorum {
             return Optional.empty();
         }
         if (signer.isToken()) {
-            return Optional.of("A token is no pair of eyes");
+            return Optional.of("A token cannot be an approver");
         }
         if (request.signers().contains(signer)
                 || counted(request).stream().anyMatch(signer::resembles)) {
             return Optional.of("You have signed it already: it needs another person");
         }
-        return Optional.of("Your key is not on the list of those who count")
+        return Optional.of("Your key is not on the list of approvers")
                 .filter(_ -> isOn() && !people().contains(signer));
     }
 
@@ -168,7 +171,7 @@ final class ApprovalQuorum {
                         ? "It has ended"
                         : caller.rights().may(Permission.APPROVE)
                                 ? hindrance(request, signer).orElse(null)
-                                : "Administrators and security officers approve";
+                                : "Only administrators and security officers can approve";
         return new ApprovalApi.Request(
                 request.id(),
                 lapse.isPresent() ? State.LAPSED : request.state(),

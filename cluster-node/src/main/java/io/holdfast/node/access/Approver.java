@@ -22,7 +22,7 @@ record Approver(String name, String key, Instant since) {
     static Approver of(Caller caller) {
         if (!(caller.signed() instanceof SignedRequest request)) {
             throw ApiException.forbidden(
-                    "Refused: four eyes count signatures, and this request of "
+                    "Refused: two-person approval needs signatures, and this request of "
                             + caller.id()
                             + " has none",
                     "Use the command or the console, which sign; see docs/api.md");

@@ -26,7 +26,7 @@ public final class Authorizer {
                     Caller.current()
                             .orElseThrow(() ->
                                     ApiException.forbidden(
-                                            "Refused " + call.route() + ": nobody is known to ask",
+                                            "Refused " + call.route() + ": not authenticated",
                                             "Log in"));
             if (caller.isNode() || caller.rights().isAdministrator()) {
                 return call.on(node);

@@ -109,7 +109,7 @@ final class ClientScope {
 
     /** The same for the client of a data piece. Asks the catalogs. */
     NodeApi forPiece(UUID piece) {
-        return when(isAll() || has(api.piece(piece).client()), "piece " + piece);
+        return when(isAll() || has(api.piece(piece).client()), "backup " + piece);
     }
 
     /** The same for a data piece and for the client that is to read it, where one is named. */
@@ -143,6 +143,6 @@ final class ClientScope {
                 "Refused: " + caller.id() + " (" + rights().title() + ") may not " + deed,
                 permission == Permission.VIEW
                         ? "Ask an administrator for a role with that scope"
-                        : "Ask somebody who is " + roles + " for it");
+                        : "Ask somebody with the role " + roles + " to do it");
     }
 }

@@ -59,7 +59,7 @@ final class RecordGrowthLimit {
             throw full(
                     "the clients, groups and policies would take more than "
                             + (RESOURCES >> 20)
-                            + " MiB of the cluster's record",
+                            + " MiB of the cluster state",
                     "Remove what is not needed, or ask an administrator to add it");
         }
     }
@@ -102,7 +102,7 @@ final class RecordGrowthLimit {
                                 .sum()
                         > JOBS) {
             throw full(
-                    "jobs with long lists of paths have used up their share of the cluster's record",
+                    "jobs with long lists of paths have used up their share of the cluster state",
                     "Name fewer paths, or ask an administrator to start it");
         }
     }

@@ -61,7 +61,7 @@ final class ResourceWriteRules {
     static NodeApi allowed(ClientScope scope, Requests.Changes changes) {
         if (Stream.of(Permission.CLIENTS, Permission.PLAN, Permission.MOVE)
                 .noneMatch(scope.rights()::maySomewhere)) {
-            throw scope.to(Permission.CLIENTS).refusal("change the record");
+            throw scope.to(Permission.CLIENTS).refusal("change the configuration");
         }
         ResourceWriteRules writes = new ResourceWriteRules(scope);
         changes.put().forEach(view -> writes.put(view.toResource()));
@@ -72,7 +72,7 @@ final class ResourceWriteRules {
                 DestructiveChanges.of(scope.state(), changes).keptShorter()) {
             if (!expires.has(client.id())) {
                 throw expires.refusal(
-                        "let backups of client " + client.view().name() + " end sooner");
+                        "let backups of client " + client.view().name() + " expire sooner");
             }
         }
         return scope.api();
@@ -114,7 +114,7 @@ final class ResourceWriteRules {
             requireNot(
                     !isOwnInvitation(scope, resource), "withdraw " + ResourceEdits.name(resource));
         } else if (!scope.isAll() && !scope.has(resource)) {
-            throw scope.refusal("change " + ResourceEdits.name(resource) + " so");
+            throw scope.refusal("change " + ResourceEdits.name(resource) + " in this way");
         }
     }
 
@@ -186,7 +186,7 @@ final class ResourceWriteRules {
             ClientScope scope = clients.to(permission);
             requireNot(
                     scope.has(next) && !scope.has(old.get()),
-                    "move " + name + " to where he may " + permission.deed());
+                    "move " + name + " into a scope where this user may " + permission.deed());
         }
     }
 

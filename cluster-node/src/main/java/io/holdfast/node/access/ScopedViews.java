@@ -161,7 +161,7 @@ final class ScopedViews {
                         : new Need(
                                 need.kind(),
                                 need.subject(),
-                                "An administrator has to look after "
+                                "An administrator has to attend to "
                                         + need.subject()
                                         + " ("
                                         + need.kind()
@@ -274,7 +274,7 @@ final class ScopedViews {
                     new JobView.LogLine(
                             "INFO",
                             "",
-                            "Lines that may name files are for those who may restore; left out: "
+                            "Lines that may contain file names require restore permission; hidden: "
                                     + (job.log().size() - log.size())));
         }
         return backup
@@ -312,7 +312,7 @@ final class ScopedViews {
 
     /** What a restore says names its files. */
     private static String withheld(String message) {
-        return message.isEmpty() ? "" : "Its message is shown to those who may restore";
+        return message.isEmpty() ? "" : "Viewing its message requires restore permission";
     }
 
     /** A copy of a record with other values in some fields; views have dozens. */

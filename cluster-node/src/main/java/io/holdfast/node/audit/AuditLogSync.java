@@ -113,7 +113,7 @@ public final class AuditLogSync implements AutoCloseable {
 
     private void failed(Exception e) {
         if (diskProblem.isEmpty() && !Thread.currentThread().isInterrupted()) {
-            LOG.error("The audit log is not kept; it is tried again", e);
+            LOG.error("Cannot write the audit log; retrying", e);
         }
         diskProblem = e.toString();
     }
@@ -156,7 +156,7 @@ public final class AuditLogSync implements AutoCloseable {
         mayHaveToCarry = true;
         if (archive.write(part, proved, state)) {
             LOG.warn(
-                    "{} was not what the record proves. It is mended; what it said is in the folder aside",
+                    "{} failed verification and was repaired; the old copy is in the folder 'aside'",
                     archive.file(part));
             spool.note(
                     new Deed(

@@ -79,7 +79,7 @@ final class AuditService implements AuditApi {
         sync.problem()
                 .ifPresent(why ->
                         problems.add(
-                                "Node " + peers.self() + " cannot keep the audit log: " + why));
+                                "Node " + peers.self() + " cannot write the audit log: " + why));
         Optional.of(sync.holdUp())
                 .filter(why -> !why.isEmpty() && !waiting.isEmpty())
                 .ifPresent(problems::add);
@@ -185,9 +185,9 @@ final class AuditService implements AuditApi {
                 .forEach((node, count) ->
                         problems.add(
                                 count
-                                        + " deeds of node "
+                                        + " audit entries of node "
                                         + node
-                                        + " have not entered, though later ones have: a failover left them behind. They enter when a node that has them returns"));
+                                        + " are missing after a failover. They are added when a node that has them returns"));
         int bad = 0;
         synchronized (reading) {
             for (long part = 0; part <= chain.newestPart(); part++) {
@@ -232,7 +232,7 @@ final class AuditService implements AuditApi {
                                     + peers.self()
                                     + " have different chains at entry "
                                     + common
-                                    + ": one has not reconciled after a failover, or its record was changed");
+                                    + ": one has not reconciled after a failover, or its state was changed");
                 }
                 return new AuditProof(node, true, proof.size(), proof.head(), problems);
             }

@@ -237,7 +237,8 @@ public final class AuditSpool implements Audit, AutoCloseable {
     /** Why deeds may be lost; empty when none is. */
     synchronized String problem() {
         return waiting.size() >= MOST / 2
-                ? waiting.size() + " deeds wait to enter, and soon more are only counted"
+                ? waiting.size()
+                        + " audit entries are queued; further ones will soon only be counted"
                 : file.problem();
     }
 

@@ -166,7 +166,7 @@ final class SpoolFile implements AutoCloseable {
 
     private synchronized boolean goesOnAfter(IOException e) {
         if (problem.isEmpty()) {
-            LOG.error("{} is not written; what is noted waits in memory: {}", file, e.toString());
+            LOG.error("Cannot write {}; entries are queued in memory: {}", file, e.toString());
         }
         problem = e.toString();
         anew = true;

@@ -101,7 +101,7 @@ final class CatalogRebuild {
                                 + String.join(
                                         ", ",
                                         of.members().stream().map(PoolMap.Member::node).toList())
-                                + ". It has the list of all backups, and a share of their chunks: whether they are whole was not looked at. Once all members run: holdfast verify"));
+                                + ". It has the list of all backups, and a share of their chunks: they were not verified. Once all members run: holdfast verify"));
         CatalogRowBuilder rows = new CatalogRowBuilder(state);
         List<ChunkId> ids = store.pieces();
         for (int i = 0; i < ids.size(); i++) {
@@ -117,7 +117,7 @@ final class CatalogRebuild {
         for (CatalogRow row : rows.absent()) {
             if (state.expiry(row.piece()).isEmpty()) {
                 whole &= isRevoked(row);
-                findings.problem(named(row) + " is in the record, and not in this store.");
+                findings.problem(named(row) + " is in the cluster state, and not in this store.");
             } else if (belongs.test(row.record())) {
                 add(catalog, row);
             }
@@ -126,7 +126,7 @@ final class CatalogRebuild {
         if (!unproven.isEmpty()) {
             String clients = String.join(", ", unproven);
             findings.say(
-                    "Not all backups of these clients were proven whole, since that takes long: "
+                    "Not all backups of these clients were verified, since that takes long: "
                             + clients
                             + ". Once the node runs: holdfast verify",
                     Map.of("unproven", clients));
@@ -141,7 +141,7 @@ final class CatalogRebuild {
                                 added)
                         + (passedOver == 0
                                 ? ""
-                                : " Passed over: "
+                                : " Skipped: "
                                         + passedOver
                                         + " of jobs that failed or have not ended."),
                 Map.of("pieces", pieces, "files", files, "added", added, "passedOver", passedOver));
@@ -180,7 +180,7 @@ final class CatalogRebuild {
         if (state.ending(unlisted).isPresent()) {
             findings.problem(
                     named(new CatalogRow(header.record(), header.id()))
-                            + " got no row: it was ended because no catalog listed it. To keep it: holdfast undelete "
+                            + " was not added: it was expired because no catalog listed it. To keep it: holdfast undelete "
                             + unlisted
                             + ", and rebuild again.");
             return false;
@@ -203,7 +203,7 @@ final class CatalogRebuild {
         if (isGivenUp(found)) {
             findings.say(
                     named(found.row())
-                            + " was not proven whole: its client was revoked, and it is about to expire.",
+                            + " was not verified: its client was revoked, and it is about to expire.",
                     Map.of());
         } else if (!pooled && lacksChunks(found)) {
             whole &=
@@ -262,7 +262,7 @@ final class CatalogRebuild {
                             catalog.status().maxEpoch().orElse(state.epoch()), rows.stream());
         } catch (CatalogException.Corrupt | CatalogException.Refused e) {
             if (rows.size() == 1) {
-                findings.problem(named(rows.getFirst()) + " got no row: " + e.getMessage());
+                findings.problem(named(rows.getFirst()) + " was not added: " + e.getMessage());
                 return;
             }
             for (CatalogRow row : rows) {

@@ -136,7 +136,7 @@ final class NodeRecovery {
                 new ApiException(
                         ApiException.Kind.FAILED,
                         unread.isEmpty()
-                                ? "There is no copy of the record in " + store + "."
+                                ? "There is no copy of the cluster state in " + store + "."
                                 : String.join(". ", unread) + ".",
                         "Name the folder of a store of cluster "
                                 + keys.mbr().name()
@@ -208,14 +208,14 @@ final class NodeRecovery {
             throw RecoveryPlan.refused(
                     self,
                     "it has no storage",
-                    "Bring the store to a node that has, and leave --store out here.");
+                    "Bring the store to a node that has, and omit --store here.");
         }
         Path own = RecoveredNodeFolder.store(wish.folder(), self);
         if (ClusterFolderLayout.isOccupied(own) && !Files.isSameFile(own, store.get())) {
             throw RecoveryPlan.refused(
                     self,
                     own + " is not empty, and --store names another folder",
-                    "Move it away, or leave --store out.");
+                    "Move it away, or omit --store.");
         }
         FolderChunkStore.requireUnused(store.get());
     }
@@ -255,8 +255,7 @@ final class NodeRecovery {
         if (!other.node(self).equals(mbr.node(self))) {
             throw RecoveryPlan.refused(
                     self,
-                    "the record that would be gone on with lists "
-                            + MbrBoot.shown(other.others("")),
+                    "the cluster state to recover from lists " + MbrBoot.shown(other.others("")),
                     "Recover one of those.");
         }
     }
@@ -314,7 +313,7 @@ final class NodeRecovery {
         LogTail active = others.record(leader);
         ClusterState state = active.materialize();
         RecoveryCertificates made = newKeys(state);
-        findings.say(summary("The record of node " + leader.node(), state), counts(state));
+        findings.say(summary("The cluster state of node " + leader.node(), state), counts(state));
         NodeConfig config = home.write(keys, made.enrolment(), state, settings());
         enter(made, state, others.address(leader));
         Optional<LogTail> left =
@@ -334,7 +333,7 @@ final class NodeRecovery {
                 PostRecoveryStart.keep(config.data(), standsIn);
             } else {
                 findings.problem(
-                        "The store is not whole, so the record in it is not merged: changes that only this site had are not reported.");
+                        "The store is incomplete, so the cluster state in it is not merged: changes that only this site had are not reported.");
             }
         } else if (store.isPresent()) {
             var _ =
@@ -381,7 +380,7 @@ final class NodeRecovery {
                                                     revocation.reason())));
         } catch (ApiException e) {
             findings.problem(
-                    "The lost machine's certificates may still be good; never start it again. "
+                    "The lost machine's certificates may still be valid; never start it again. "
                             + e.getMessage());
         }
         try {
@@ -398,7 +397,7 @@ final class NodeRecovery {
             findings.problem(
                     "Operator "
                             + wish.operator()
-                            + " can work, and may not be listed in the record. "
+                            + " can work, and may not be listed in the cluster state. "
                             + e.getMessage());
         }
     }
@@ -427,16 +426,16 @@ final class NodeRecovery {
         if (state.mbr().flatMap(Mbr::leaving).equals(Optional.of(site))) {
             throw RecoveryPlan.refused(
                     self,
-                    "its site was being removed, and takes over no more",
+                    "its site was being removed, and can no longer take over",
                     "Recover node l1 from this store, on a machine that has that one's address.");
         }
         confirm.accept(
                 "No site answers with a majority of its nodes. Node "
                         + self
-                        + " goes on from the record as it was at "
+                        + " continues from the cluster state as it was at "
                         + from.written()
-                        + ". A site that only cannot be reached from here will be fenced by that.");
-        findings.say(summary("The record of " + from.written(), state), counts(state));
+                        + ". A site that is running but unreachable from here will be fenced.");
+        findings.say(summary("The cluster state of " + from.written(), state), counts(state));
         RecoveryCertificates made = newKeys(state);
         NodeConfig config = home.write(keys, made.enrolment(), state, settings());
         StateRollForward amendment = amendment(from.tail());
@@ -494,7 +493,7 @@ final class NodeRecovery {
         if (first.promise().orElseThrow().n() < state.epoch().n() + RecoveryPlan.LEAP) {
             throw RecoveryPlan.refused(
                     self,
-                    "node " + first.node() + " is between two epochs",
+                    "node " + first.node() + " is in the middle of a failover",
                     "Repeat it in a minute.");
         }
         NodeConfig config = home.write(keys, newKeys(state).enrolment(), state, settings());
@@ -508,7 +507,7 @@ final class NodeRecovery {
         }
         standBy(config, tail, highest());
         findings.say(
-                summary("The record that node " + first.node() + " has recovered", state),
+                summary("The cluster state that node " + first.node() + " has recovered", state),
                 counts(state));
         finish(home, Optional.empty(), state);
     }

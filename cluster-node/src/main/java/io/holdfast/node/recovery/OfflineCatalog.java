@@ -80,8 +80,8 @@ final class OfflineCatalog implements AutoCloseable {
         if (anew && catalog.mariaDb().isPresent()) {
             throw new ApiException(
                     ApiException.Kind.USAGE,
-                    "--anew sets no MariaDB database aside.",
-                    "Name an empty one in " + node.file() + ", and leave --anew out.");
+                    "--anew does not work with a MariaDB database.",
+                    "Name an empty one in " + node.file() + ", and omit --anew.");
         }
         findings.progress("Reading the indexes of " + store);
         try (StoreReader reader = new StoreReader(store)) {
@@ -94,7 +94,7 @@ final class OfflineCatalog implements AutoCloseable {
                 findings.problem(
                         "Store "
                                 + store
-                                + " has no copy of the record: what failed jobs left is listed, too.");
+                                + " has no copy of the cluster state: what failed jobs left is listed, too.");
             }
             if (anew) {
                 setAside();
@@ -117,7 +117,7 @@ final class OfflineCatalog implements AutoCloseable {
                 .equals(catalog.mariaDb().map(NodeConfig.MariaDb::url))) {
             throw new ApiException(
                     ApiException.Kind.USAGE,
-                    "By "
+                    "According to "
                             + node.file()
                             + ", catalog "
                             + catalog.name()
@@ -146,7 +146,7 @@ final class OfflineCatalog implements AutoCloseable {
                                 DurableFile.syncParent(node.file());
                             });
             findings.say(
-                    "Catalog %s is in %s now: %d backups, %d rows in all, each read back and compared. The old database is used no more."
+                    "Catalog %s is in %s now: %d backups, %d rows in all, each read back and compared. The old database is no longer used."
                             .formatted(
                                     catalog.name(),
                                     target.jdbcUrl(),

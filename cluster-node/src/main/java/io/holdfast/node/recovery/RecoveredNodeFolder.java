@@ -67,7 +67,7 @@ final class RecoveredNodeFolder implements AutoCloseable {
         if (!Files.isDirectory(path)) {
             throw RecoveryPlan.refused(
                     node,
-                    path + " is there, and a recovery writes over nothing",
+                    path + " already exists, and a recovery overwrites nothing",
                     "Move all but data/store out of " + home + ", or name another --dir.");
         }
         for (Path below : list(path)) {

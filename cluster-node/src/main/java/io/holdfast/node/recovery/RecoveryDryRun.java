@@ -94,7 +94,7 @@ final class RecoveryDryRun {
                             clock,
                             random);
             findings.say(
-                    "With a new certificate, a sandbox took over from that record and committed a write.",
+                    "With a new certificate, a sandbox took over from that state and committed a write.",
                     Map.of("sandboxEpoch", epoch.toString()));
         } finally {
             ClusterFolderLayout.delete(sandbox);
@@ -120,7 +120,7 @@ final class RecoveryDryRun {
                                             ApiException.Kind.UNAVAILABLE,
                                             "None of "
                                                     + MbrBoot.shown(nodes)
-                                                    + " answers with the record.",
+                                                    + " answers with the cluster state.",
                                             "Name a store with --store."));
             LogTail tail = others.record(newest);
             StateQueries lookup = StateQueries.in(tail.materialize());
@@ -129,11 +129,12 @@ final class RecoveryDryRun {
                         ApiException.Kind.USAGE,
                         "Cluster "
                                 + lookup.mbr().name()
-                                + " has one site: when that is lost, a store is all that it comes back from.",
+                                + " has one site: when that is lost, it can only be recovered from a store.",
                         "Name it with --store.");
             }
             findings.say(
-                    NodeRecovery.summary("The record of node " + newest.node(), lookup.state()),
+                    NodeRecovery.summary(
+                            "The cluster state of node " + newest.node(), lookup.state()),
                     NodeRecovery.counts(lookup.state()));
             var _ = NodeRecovery.domains(keys, lookup.state(), findings);
             Map<String, Long> listed = new TreeMap<>();
@@ -172,7 +173,7 @@ final class RecoveryDryRun {
         StateBackupFile copy = NodeRecovery.copyIn(folder, keys, findings);
         ClusterState state = copy.tail().materialize();
         findings.say(
-                NodeRecovery.summary("The record of " + copy.written(), state),
+                NodeRecovery.summary("The cluster state of " + copy.written(), state),
                 NodeRecovery.counts(state));
         Map<UUID, DomainSecret> domains = NodeRecovery.domains(keys, state, findings);
         StateRollForward amendment =
@@ -205,7 +206,7 @@ final class RecoveryDryRun {
                             + opened
                             + " of them; "
                             + read
-                            + " were read to the last byte ("
+                            + " were read in full ("
                             + Sizes.of(bytes)
                             + ").",
                     Map.of(

@@ -73,7 +73,7 @@ record RecoveryPlan(Strategy way, Optional<NodeDescription> with) {
             throw refused(
                     self,
                     String.join(", ", silent)
-                            + " of its site does not answer, and may have counted its lost promise for a new epoch",
+                            + " of its site does not answer, and may have counted its lost vote in a failover",
                     "Start it first; or, if it is lost, too, add --lost "
                             + String.join(" --lost ", silent)
                             + ".");
@@ -83,7 +83,7 @@ record RecoveryPlan(Strategy way, Optional<NodeDescription> with) {
             NodeDescription other = plan.with.orElseThrow();
             throw refused(
                     self,
-                    "nobody leads, and node " + other.node() + " is " + other.state(),
+                    "there is no leader, and node " + other.node() + " is " + other.state(),
                     "Repeat it in a minute. If it stays so, stop that site, and recover from a store.");
         }
         if (plan.way != Strategy.JOIN

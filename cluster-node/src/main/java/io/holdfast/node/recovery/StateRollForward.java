@@ -113,7 +113,7 @@ final class StateRollForward {
             problems.accept(
                     "Backup "
                             + row.piece()
-                            + " cannot be restored: the record's copy has neither its client "
+                            + " cannot be restored: the saved cluster state has neither its client "
                             + row.clientName()
                             + " nor a key and a group for it.");
             return;
@@ -145,7 +145,7 @@ final class StateRollForward {
         problems.accept(
                 "Client "
                         + row.clientName()
-                        + " is not in the record's copy: add it again. Its backups are held under the name "
+                        + " is not in the saved cluster state: add it again. Its backups are held under the name "
                         + name
                         + ", and can be restored with the passphrase.");
     }

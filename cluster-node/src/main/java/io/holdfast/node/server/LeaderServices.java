@@ -428,7 +428,7 @@ public final class LeaderServices
                         seed,
                         ChronoUnit.MICROS.between(Instant.EPOCH, clock.instant()));
             } catch (SubmitException e) {
-                LOG.info("Planting the first state goes on: {}", e.getMessage());
+                LOG.info("Still writing the initial state: {}", e.getMessage());
                 Thread.sleep(FAST);
             }
         }
@@ -498,9 +498,9 @@ public final class LeaderServices
                 && SwitchoverDrain.isLeftBehind(drain.get(), clock.instant())) {
             try {
                 log.submit(new StateCommand.SwitchAbort("who had prepared it did not end it"));
-                LOG.warn("A switchover that was left behind is taken back: {}", drain.get());
+                LOG.warn("Rolled back an interrupted switchover: {}", drain.get());
             } catch (ApiException e) {
-                LOG.info("The switchover that was left behind stands: {}", e.getMessage());
+                LOG.info("An interrupted switchover was not rolled back: {}", e.getMessage());
             }
         }
     }
@@ -583,7 +583,7 @@ public final class LeaderServices
                     return true;
                 }
             } catch (ApiException e) {
-                LOG.debug("not level yet: {}", e.getMessage());
+                LOG.debug("not in sync yet: {}", e.getMessage());
             }
             Thread.sleep(FAST);
         }

@@ -37,7 +37,9 @@ record NodeAuditPeers(
     @Override
     public void submit(StateCommand.DeedsNoted command) {
         if (!site.serves() || state().draining().isPresent()) {
-            throw unavailable(self, "takes no deeds now: it does not lead, or hands over");
+            throw unavailable(
+                    self,
+                    "accepts no audit entries now: it is not the leader, or is switching over");
         }
         log.submit(command, UUID.randomUUID());
     }
@@ -60,7 +62,7 @@ record NodeAuditPeers(
     @Override
     public AuditApi ask(String node) {
         NodeAddress address =
-                seen(node).orElseThrow(() -> unavailable(node, "is no member")).node();
+                seen(node).orElseThrow(() -> unavailable(node, "is not a member")).node();
         return nodes.apply(Endpoint.of(address.host(), address.restPort()));
     }
 

@@ -85,7 +85,7 @@ final class NodeConsole implements RaftListener, AutoCloseable {
             LOG.info("The console is at https://{}", SiteStatusSummary.console(rest));
             return Optional.of(started);
         } catch (IOException | RuntimeException e) {
-            LOG.error("This node goes on without a console", e);
+            LOG.error("This node continues without a console", e);
             trouble =
                     Optional.of(
                             new Fact.Console(

@@ -51,8 +51,7 @@ final class NodeStartupFiles {
         Optional<String> denied = FileAccessCheck.denied(data);
         if (denied.isPresent()) {
             throw new ConfigException(
-                    denied.get()
-                            + "\nNothing is lost: correct the owner, and start the node again.");
+                    denied.get() + "\nNothing is lost: correct the owner, and restart the node.");
         }
         Optional<SiteRoleFile> role = SiteRoleFile.read(config.roleFile());
         if (role.isEmpty()) {

@@ -97,7 +97,7 @@ final class OwnerWiring implements AutoCloseable {
             } catch (InterruptedException e) {
                 return;
             } catch (RuntimeException e) {
-                LOG.warn("Looking for what to tell data owners has failed, and is tried again", e);
+                LOG.warn("Checking for owner notifications failed; retrying", e);
             }
         }
     }

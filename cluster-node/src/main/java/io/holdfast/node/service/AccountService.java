@@ -197,7 +197,7 @@ public final class AccountService implements PeopleApi, AccountStore {
                                         && w.name().equals(change.fields().get(UserAccount.WAY)))) {
             throw refused(
                     change.name(),
-                    "people change their own password and second factor, and nothing else",
+                    "users can change only their own password and second factor",
                     "Ask an administrator: holdfast user set NAME --reset");
         }
         return view(write(changed(old, UserAccount.WALLET, change)));

@@ -44,9 +44,8 @@ final class AgentAddressCheck {
                                 .map(other ->
                                         "address "
                                                 + a
-                                                + " is that of client "
-                                                + other.name()
-                                                + " already"))
+                                                + " is already used by client "
+                                                + other.name()))
                 .findFirst();
     }
 

@@ -107,7 +107,7 @@ public final class AgentLivenessMonitor implements AutoCloseable {
                         round();
                     }
                 } catch (RuntimeException e) {
-                    LOG.warn("Agents are not watched: {}", e.toString());
+                    LOG.warn("Cannot monitor agents: {}", e.toString());
                 }
             }
         } catch (InterruptedException e) {

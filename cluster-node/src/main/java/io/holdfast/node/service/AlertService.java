@@ -76,7 +76,7 @@ public final class AlertService implements AutoCloseable {
                 } catch (InterruptedException e) {
                     return;
                 } catch (RuntimeException e) {
-                    LOG.warn("Looking for what to tell has failed, and is tried again", e);
+                    LOG.warn("Checking for alerts failed; retrying", e);
                 }
             }
         });

@@ -174,7 +174,7 @@ public final class CertificateManager implements AutoCloseable {
                 try {
                     round();
                 } catch (IOException | RuntimeException | OutOfMemoryError e) {
-                    LOG.warn("Certificates are not looked after: {}", e.toString());
+                    LOG.warn("Certificate maintenance failed: {}", e.toString());
                 }
                 backoff.rest(ROUND, CALM);
             }
@@ -391,7 +391,7 @@ public final class CertificateManager implements AutoCloseable {
                     news(told, client),
                     false,
                     System.nanoTime() + config.certificates().every().toNanos(),
-                    good ? notMoved : "Its agent shows a certificate that is not good here",
+                    good ? notMoved : "Its agent shows a certificate that is not valid here",
                     good);
         } finally {
             channel.shutdownNow();
@@ -435,8 +435,7 @@ public final class CertificateManager implements AutoCloseable {
                         new ApiException(
                                 ApiException.Kind.REFUSED,
                                 "Node " + config.node() + " has no issuer of agents",
-                                "Ask a node of another site, or enrol this one anew: holdfast node"
-                                        + " enrol "
+                                "Ask a node of another site, or enrol this one again: holdfast node enrol "
                                         + config.node()));
         Resource client =
                 record.get()
@@ -479,8 +478,8 @@ public final class CertificateManager implements AutoCloseable {
             } catch (IOException e) {
                 throw new ApiException(
                         ApiException.Kind.FAILED,
-                        "Node " + config.node() + " cannot keep its certificate: " + e.getMessage(),
-                        "Look at its disk, then repeat it");
+                        "Node " + config.node() + " cannot save its certificate: " + e.getMessage(),
+                        "Check its disk, then repeat it");
             }
         }
         return renewed;

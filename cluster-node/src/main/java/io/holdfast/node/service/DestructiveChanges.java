@@ -89,7 +89,7 @@ public final class DestructiveChanges {
                                 + " "
                                 + view.name()
                                 + " is written twice in one request",
-                        "Send only what it is to become");
+                        "Send only its final state");
             }
             boolean replans =
                     PLANS.contains(next.type())

@@ -119,7 +119,7 @@ public final class DrStatusService implements DisasterApi {
         if (!state.isSeeded()) {
             throw new ApiException(
                     ApiException.Kind.UNAVAILABLE,
-                    "Node " + self + " has not received the cluster's record yet",
+                    "Node " + self + " has not received the cluster state yet",
                     "Ask another node, or try again; see: holdfast status");
         }
         return FailoverOutlook.of(state, controller.epoch().site().peer());

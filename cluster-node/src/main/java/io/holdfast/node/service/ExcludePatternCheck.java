@@ -32,7 +32,7 @@ final class ExcludePatternCheck {
                             "\\{[^{}]*(,|\\.\\.)[^{}]*}",
                             "has braces, which are not expanded: write one pattern for each alternative"),
                     new Mistake(
-                            "^\\*\\.\\w+[,;| ]+\\*\\.", "is a list: give each pattern by itself"),
+                            "^\\*\\.\\w+[,;| ]+\\*\\.", "is a list: give each pattern separately"),
                     new Mistake("^(['\"]).*\\1$", "is in quotes: remove them"),
                     new Mistake(
                             "^\\^|^\\(\\?i\\)|\\.\\*.*\\$$",

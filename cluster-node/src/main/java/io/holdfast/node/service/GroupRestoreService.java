@@ -61,7 +61,7 @@ public final class GroupRestoreService implements GroupRestoreApi {
         try {
             return peers.catalogRow(lookup, piece).record();
         } catch (RemoteException e) {
-            throw PieceService.unavailable("The catalog did not answer for piece " + piece, e);
+            throw PieceService.unavailable("The catalog did not answer for backup " + piece, e);
         }
     }
 
@@ -72,8 +72,8 @@ public final class GroupRestoreService implements GroupRestoreApi {
     private static void requireOwn(GroupRestoreJob job) {
         if (!job.terms().by().equals(caller())) {
             throw ApiException.forbidden(
-                    "Refused: group restore " + job.id() + " is that of " + job.terms().by(),
-                    "Make one of your own");
+                    "Refused: group restore " + job.id() + " belongs to " + job.terms().by(),
+                    "Create one of your own");
         }
     }
 
@@ -93,8 +93,8 @@ public final class GroupRestoreService implements GroupRestoreApi {
                     ApiException.Kind.REFUSED,
                     "Refused: group restore "
                             + id
-                            + " was cancelled, has lapsed, or was not prepared to its end",
-                    "Give the command again");
+                            + " was cancelled, has expired, or was not fully prepared",
+                    "Run the command again");
         }
         if (job.state() == GroupState.PREPARED) {
             log.submit(job.write(GroupState.RUNNING));

@@ -46,11 +46,11 @@ import java.util.function.Function;
  */
 public final class InvitationService implements JoinHandler {
     private static final int DIAL_MILLIS = 4_000;
-    private static final String NEXT = "Ask an operator for a new line";
+    private static final String NEXT = "Ask an operator for a new join command";
 
     /** Most often somebody has pasted a line twice. */
     private static final String USED =
-            "If this line has worked here before, this machine has joined and needs no other. Else ask an operator for a new one: holdfast client enrol NAME, node enrol ID, or operator add NAME";
+            "If this command has worked here before, this machine has joined and needs no other. Else ask an operator for a new one: holdfast client enrol NAME, node enrol ID, or operator add NAME";
 
     /** The cluster's record, as this node has it. */
     interface Store {
@@ -130,11 +130,9 @@ public final class InvitationService implements JoinHandler {
                 stored(request.invitation())
                         .filter(r -> Invitation.of(r.resource()).isProvedBy(request.proof()))
                         .orElseThrow(() ->
-                                refused(
-                                        "it was used, withdrawn or replaced, or never was one",
-                                        USED));
+                                refused("it was used, withdrawn or replaced, or is invalid", USED));
         if (!busy.add(request.invitation())) {
-            throw later("Somebody uses this token right now");
+            throw later("This token is being used right now");
         }
         try {
             return work.apply(Invitation.of(stored.resource()), stored.version());
@@ -171,8 +169,7 @@ public final class InvitationService implements JoinHandler {
                     "invitation " + invitation.name(),
                     SecurityAlarms.REQUEST,
                     "A second machine came with its token, from " + from);
-            throw refused(
-                    "another machine has used it. If that was none of yours, have it revoked");
+            throw refused("another machine has used it. If that was not yours, have it revoked");
         }
         Json.Builder answer = Json.object().put("parcel", invitation.field(Invitation.PARCEL));
         if (isAgent(invitation)) {
@@ -231,7 +228,7 @@ public final class InvitationService implements JoinHandler {
         AgentPublicKey wanted = new AgentPublicKey(invitation.since(), key);
         Optional<AgentPublicKey> before = AgentPublicKey.of(client.resource(), site);
         if (before.filter(k -> k.since().isAfter(wanted.since())).isPresent()) {
-            throw refused("its client was enrolled anew since");
+            throw refused("its client was re-enrolled since");
         }
         return before.equals(Optional.of(wanted))
                 ? Optional.empty()
@@ -298,7 +295,7 @@ public final class InvitationService implements JoinHandler {
                             + address
                             + " ("
                             + (e instanceof UnknownHostException
-                                    ? "it does not know that name"
+                                    ? "it cannot resolve that name"
                                     : e.getMessage())
                             + "), so there will be no backup. Open that port, or correct the address: holdfast client set "
                             + client.name()

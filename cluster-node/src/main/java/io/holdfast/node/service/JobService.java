@@ -94,7 +94,7 @@ final class JobService {
             throw new ApiException(
                     ApiException.Kind.USAGE,
                     "Not a UUID of version 7: operation " + operation,
-                    "Leave it out, or make one of version 7");
+                    "Omit it, or make one of version 7");
         }
         return operation == null ? Caller.operation().orElseGet(this::newId) : operation;
     }
@@ -189,7 +189,7 @@ final class JobService {
                     throw new ApiException(
                             ApiException.Kind.REFUSED,
                             "Refused: " + why,
-                            "Wait for the switchover home, or give it a stand-in: holdfast client enrol "
+                            "Wait for failback, or give it a stand-in: holdfast client enrol "
                                     + client.view().name()
                                     + " --dr-address HOST",
                             lookup.state().epoch().toString(),
@@ -219,7 +219,7 @@ final class JobService {
             throw new ApiException(
                     ApiException.Kind.USAGE,
                     "A path to include is empty; nothing was restored",
-                    "Name one, or none for everything. Is a variable of your script not set?");
+                    "Name one, or none for everything. Is a variable in your script unset?");
         }
         UUID id = id(request.operation());
         boolean ofOwner = Caller.current().filter(caller -> caller.rights().isOwner()).isPresent();

@@ -121,15 +121,15 @@ public final class NodeMetrics {
                 .forEach(labels ->
                         sheet.gauge(
                                 "holdfast_needs_somebody",
-                                "1 for each thing that status begins with.",
+                                "1 for each problem that status reports.",
                                 labels,
                                 1));
         BackupFreshness.ages(StateQueries.in(state), clock.instant())
                 .forEach((client, seconds) ->
                         sheet.gauge(
                                 "holdfast_last_success_age_seconds",
-                                "Since the newest good backup of a client began; of one that never"
-                                        + " had any, since it was added.",
+                                "Seconds since the newest good backup of a client"
+                                        + " began; if it has none, since it was added.",
                                 Map.of("client", client),
                                 seconds));
         shipping.status().ifPresent(s -> shipping(sheet, s));
@@ -141,16 +141,14 @@ public final class NodeMetrics {
                 .forEach(a ->
                         sheet.counter(
                                 "holdfast_alarms",
-                                "What this process refused, that only an attacker or a broken"
-                                        + " program does.",
+                                "Refused requests that indicate an attack or a faulty program.",
                                 Map.of("kind", a.kind(), "subject", a.subject()),
                                 a.count()));
         for (CertificateView certificate : certificates.get()) {
             if (certificate.until() != null) {
                 sheet.gauge(
                         "holdfast_certificate_expiry_seconds",
-                        "When a certificate ends, in seconds since 1970; of agents, those of this"
-                                + " site.",
+                        "When a certificate expires, in seconds since 1970; of agents, those of this site.",
                         Map.of("identity", certificate.identity()),
                         certificate.until().micros() / 1e6);
             }
@@ -161,7 +159,7 @@ public final class NodeMetrics {
     private void site(SampleCollector sheet, ClusterState state, boolean leads) {
         sheet.gauge(
                 "holdfast_site",
-                "1; its labels say what this node is.",
+                "Always 1; the labels describe this node.",
                 Map.of(
                         "node",
                         node,
@@ -188,8 +186,7 @@ public final class NodeMetrics {
                             : state.repl().mode() == mode;
             sheet.gauge(
                     "holdfast_replication",
-                    "1 for the state of replication to the other site; elsewhere than at the leader"
-                            + " as the record says.",
+                    "1 for the state of replication to the other site; on followers, as last recorded.",
                     Map.of("state", mode.name()),
                     now ? 1 : 0);
         }
@@ -206,7 +203,10 @@ public final class NodeMetrics {
 
     private void log(SampleCollector sheet, boolean leads) {
         sheet.gauge(
-                "holdfast_raft_leader", "1 where this node leads.", Map.of(), log.leads() ? 1 : 0);
+                "holdfast_raft_leader",
+                "1 if this node is the leader.",
+                Map.of(),
+                log.leads() ? 1 : 0);
         long applied = log.appliedIndex();
         sheet.gauge(
                 "holdfast_raft_applied_index", "Newest log entry applied here.", Map.of(), applied);
@@ -238,7 +238,7 @@ public final class NodeMetrics {
                 risk.changes());
         sheet.gauge(
                 "holdfast_rpo_at_risk_bytes",
-                "Stored bytes of the data pieces that are not DR_PROTECTED.",
+                "Stored bytes of the backups that are not DR_PROTECTED.",
                 Map.of(),
                 risk.bytes());
     }
@@ -246,7 +246,7 @@ public final class NodeMetrics {
     private static void pieces(SampleCollector sheet, ClusterState state) {
         sheet.gauge(
                 "holdfast_unprotected_pieces",
-                "Data pieces that are not DR_PROTECTED.",
+                "Backups that are not DR_PROTECTED.",
                 Map.of(),
                 state.unprotectedPieces().size());
     }
@@ -269,7 +269,7 @@ public final class NodeMetrics {
         counts.forEach((key, count) ->
                 sheet.gauge(
                         "holdfast_jobs",
-                        "Jobs in the record, by outcome, and of backups by the level reached.",
+                        "Jobs in the cluster state, by outcome, and of backups by the level reached.",
                         Map.of(
                                 "kind",
                                 key.kind(),
@@ -322,12 +322,12 @@ public final class NodeMetrics {
         var collected = store.collected();
         sheet.gauge(
                 "holdfast_store_damaged_chunks",
-                "Frames in this node's store that are known to be damaged, and not put back yet.",
+                "Frames in this node's store that are known to be damaged, and not repaired yet.",
                 Map.of(),
                 collected.damagedFrames());
         sheet.gauge(
                 "holdfast_gc_fossil_bytes",
-                "Bytes of this node's store that a mark has found without use.",
+                "Bytes of this node's store marked as unused.",
                 Map.of(),
                 collected.fossils().values().stream().mapToLong(c -> c.bytes()).sum());
         sheet.counter(
@@ -350,7 +350,7 @@ public final class NodeMetrics {
     private static void bucket(SampleCollector sheet, BucketSyncStatus report) {
         sheet.gauge(
                 "holdfast_bucket_up",
-                "0 while this node's store cannot keep its bucket up.",
+                "0 while uploads to this node's bucket fail or lag.",
                 Map.of(),
                 report.trouble().isEmpty() ? 1 : 0);
         sheet.gauge(
@@ -370,7 +370,7 @@ public final class NodeMetrics {
                 report.traffic().requests());
         sheet.counter(
                 "holdfast_bucket_failures",
-                "Those of them that failed.",
+                "Failed requests to the bucket.",
                 Map.of(),
                 report.traffic().failures());
         sheet.counter(
@@ -403,8 +403,8 @@ public final class NodeMetrics {
                             open ? "RUNNING" : run.outcome());
             sheet.gauge(
                     "holdfast_gc_last_run_seconds",
-                    "When the newest run of garbage collection ended, or began while it goes on, in"
-                            + " seconds since 1970.",
+                    "When the newest run of garbage collection ended, or"
+                            + " began while it continues, in seconds since 1970.",
                     labels,
                     (open ? run.beganMicros() : run.endedMicros()) / 1e6);
         }

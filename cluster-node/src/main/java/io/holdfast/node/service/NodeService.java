@@ -158,7 +158,7 @@ public final class NodeService implements CoreApi {
         if (!log.state().isSeeded()) {
             throw new ApiException(
                     ApiException.Kind.UNAVAILABLE,
-                    "Node " + self + " has not received the cluster's record yet",
+                    "Node " + self + " has not received the cluster state yet",
                     "Ask another node, or try again; see: holdfast status",
                     site.epoch().toString(),
                     site.role(),
@@ -229,7 +229,7 @@ public final class NodeService implements CoreApi {
     @Override
     public Saved<List<ResourceView>> change(Requests.Changes changes) {
         return router.save(
-                "the changes of the record",
+                "the changes of the cluster state",
                 leader -> leader.change(changes),
                 () -> resources.change(changes));
     }
@@ -358,7 +358,7 @@ public final class NodeService implements CoreApi {
                     if (status.status().autoFailover() == null) {
                         throw new ApiException(
                                 ApiException.Kind.REFUSED,
-                                "This cluster has no witness: DR takes over by command only",
+                                "This cluster has no witness: DR takes over only on command",
                                 "See: holdfast failover --help");
                     }
                     return told(
@@ -430,7 +430,7 @@ public final class NodeService implements CoreApi {
             throw new ApiException(
                     ApiException.Kind.REFUSED,
                     "Refused switchover " + operation + ": it was asked for before",
-                    "See: holdfast status; for another one, give the command again");
+                    "See: holdfast status; for another one, run the command again");
         }
     }
 
@@ -582,7 +582,7 @@ public final class NodeService implements CoreApi {
     @Override
     public Saved<List<EndingView>> takeBack(Requests.TakeBack request) {
         return router.save(
-                "the second thought",
+                "the undelete",
                 leader -> leader.takeBack(request),
                 () -> gc.lifetimes().takeBack(request));
     }

@@ -134,7 +134,7 @@ final class OwnerInputService {
                         ? OwnerPortalData.told(state, account.id())
                                 .map(OwnerPortalData.NotifiedUpTo::problem)
                                 .orElse("")
-                        : "the backup team allows that address no more";
+                        : "the backup team no longer allows that address";
         boolean guessedWrong = kept.savedMicros() == 0 && !allowed;
         return new OwnerApi.Chosen(
                 guessedWrong ? Settings.DEFAULT : kept.settings(),

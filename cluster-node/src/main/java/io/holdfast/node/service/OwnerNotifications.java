@@ -181,7 +181,7 @@ final class OwnerNotifications {
                                 due,
                                 "test-due",
                                 name
-                                        + " is not certified, or not for long any more. Please test a restore.",
+                                        + " is not certified, or its certification expires soon. Please test a restore.",
                                 "/systems/" + client.id() + "/test"));
             }
         }

@@ -191,7 +191,10 @@ public final class OwnerNotifier {
                             due.before().untilMicros(),
                             LogSanitizer.of(String.valueOf(e.getMessage()), 300));
             waits.put(due.account(), new Wait(clock.instant().plus(AGAIN), due.to()));
-            LOG.info("Data owner {} is told later: {}", due.letter().person(), told.problem());
+            LOG.info(
+                    "Data owner {} will be notified later: {}",
+                    due.letter().person(),
+                    told.problem());
         }
         try {
             if (!told.equals(due.before())) {
@@ -200,7 +203,10 @@ public final class OwnerNotifier {
                                 OwnerPortalData.of(due.account(), told), StateCommand.ANY_VERSION));
             }
         } catch (ApiException e) {
-            LOG.info("Data owner {} may be told again: {}", due.letter().person(), e.getMessage());
+            LOG.info(
+                    "Data owner {} may be notified again: {}",
+                    due.letter().person(),
+                    e.getMessage());
         }
     }
 }

@@ -197,7 +197,7 @@ public final class OwnerService implements OwnerApi {
         JobRecord job = JobService.record(StateQueries.in(log.state()), id);
         if (!OwnerCopyRestores.isTest(job) || !hasResult(job)) {
             throw refused(
-                    "job " + id + " is no restore test that has run to its end",
+                    "job " + id + " is not a completed restore test",
                     "Start a test in the portal, and wait for it");
         }
         PieceView piece = pieces.piece(JobPlanner.pieceOf(job.job()).orElseThrow());
@@ -248,7 +248,7 @@ public final class OwnerService implements OwnerApi {
                 || !judgement.comment().strip().equals(Writing.plain(judgement.comment()))
                 || !test.equals(restoreTest(test.job()))) {
             throw refused(
-                    "that is not what the record says of test "
+                    "it does not match the recorded result of test "
                             + test.job()
                             + ", or the comment is too long or has control characters",
                     "Load the test again; a comment has "

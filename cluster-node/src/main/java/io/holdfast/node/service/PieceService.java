@@ -157,7 +157,7 @@ final class PieceService {
                     .orElseThrow(() ->
                             new ApiException(
                                     ApiException.Kind.NOT_FOUND,
-                                    "Storage " + storage + " does not have piece " + id,
+                                    "Storage " + storage + " does not have backup " + id,
                                     "See: holdfast storage list"));
         } catch (RemoteException e) {
             throw unavailable("Storage " + storage + JobPlanner.keptOnly(lookup, id), e);
@@ -227,7 +227,7 @@ final class PieceService {
                 .ifPresent(why -> {
                     throw new ApiException(
                             ApiException.Kind.REFUSED,
-                            "The agent that could open the piece is not reachable: " + why,
+                            "The agent that could open the backup is not reachable: " + why,
                             "Name another client with --via CLIENT");
                 });
         JobPlanner.requireReadable(row.record(), via, request.grant());
@@ -279,7 +279,7 @@ final class PieceService {
         try {
             return peers.catalogRow(lookup, piece);
         } catch (RemoteException e) {
-            throw unavailable("The catalog did not answer for piece " + piece, e);
+            throw unavailable("The catalog did not answer for backup " + piece, e);
         }
     }
 

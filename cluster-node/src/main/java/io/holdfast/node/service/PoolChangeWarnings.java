@@ -43,7 +43,7 @@ final class PoolChangeWarnings {
         }
         return Optional.of(
                 named.isEmpty()
-                        ? "no node of site %s is named, so the pool there goes on as it was told last, with %s. To change it, name the members that it is to have."
+                        ? "no node of site %s is named, so the pool there is unchanged, with %s. To change it, name the members that it should have."
                                 .formatted(site.word(), String.join(", ", members))
                         : "the pool of site %s loses %s, and all its backups will be on %s. --storages names every member, also those that stay."
                                 .formatted(

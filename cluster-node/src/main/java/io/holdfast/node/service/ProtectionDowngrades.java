@@ -94,7 +94,7 @@ final class ProtectionDowngrades {
                                             + owner.name()
                                             + ": "
                                             + person
-                                            + " is no user of the role data-owner, and cannot sign in for it."));
+                                            + " is not a user of the role data-owner, and cannot sign in for it."));
         }
         for (Client client : record.clients()) {
             if (state.resource(Resource.Type.OWNER, client.view().owner()).isEmpty()) {
@@ -137,7 +137,7 @@ final class ProtectionDowngrades {
             found.add("no longer critical");
         }
         if (excludesAll(now) && !excludesAll(was)) {
-            found.add("its excludes leave out everything");
+            found.add("its excludes match everything");
         }
         return found;
     }

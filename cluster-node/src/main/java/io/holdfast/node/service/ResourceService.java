@@ -154,20 +154,20 @@ final class ResourceService {
             if (resource.type() == Resource.Type.REVOCATION) {
                 throw new ApiException(
                         ApiException.Kind.USAGE,
-                        "Refused: revocations are signed by who revokes",
+                        "Refused: revocations must be signed by the revoking operator",
                         "See: holdfast client revoke --help");
             }
             if (resource.type() == Resource.Type.ACCOUNT) {
                 throw new ApiException(
                         ApiException.Kind.USAGE,
-                        "Refused: users and tokens have calls of their own",
+                        "Refused: users and tokens have their own commands",
                         "See: holdfast user --help");
             }
             if (resource.type() == Resource.Type.VERDICT
                     || resource.type() == Resource.Type.OWNER_NOTE) {
                 throw new ApiException(
                         ApiException.Kind.USAGE,
-                        "Refused: verdicts are signed by data owners, and their notes have calls of their own",
+                        "Refused: verdicts are signed by data owners, and their notes have their own commands",
                         "See: holdfast owner --help");
             }
             requireNotTheLeaders(resource);
@@ -200,13 +200,13 @@ final class ResourceService {
         if (resource.type() == Resource.Type.POOL) {
             throw new ApiException(
                     ApiException.Kind.USAGE,
-                    "Refused: the map of a pool is the leader's to write",
+                    "Refused: only the leader can write a pool's map",
                     "Name its members: holdfast device set NAME --storages NODES");
         }
         if (resource.type() == Resource.Type.GROUP_RESTORE) {
             throw new ApiException(
                     ApiException.Kind.USAGE,
-                    "Refused: group restores have calls of their own",
+                    "Refused: group restores have their own commands",
                     "See: holdfast group restores --help");
         }
     }
@@ -261,7 +261,7 @@ final class ResourceService {
             if (DomainMoveFields.hasLeft(client.resource(), domain)) {
                 throw new ApiException(
                         ApiException.Kind.REFUSED,
-                        "Refused: key '%s' cannot go: client '%s' had it, and needs it for its older backups and for a new enrolment"
+                        "Refused: key '%s' cannot be removed: client '%s' had it, and needs it for its older backups and for a new enrolment"
                                 .formatted(key.name(), client.resource().name()),
                         "Keep the key as long as that client exists");
             }
@@ -279,7 +279,7 @@ final class ResourceService {
                             ApiException.Kind.REFUSED,
                             "Refused: client '"
                                     + name
-                                    + "' cannot go: its pieces need it until they have expired",
+                                    + "' cannot be removed: its backups need it until they have expired",
                             "Retire it: holdfast client retire " + name);
                 });
         stored(record.state(), id)
@@ -289,8 +289,8 @@ final class ResourceService {
                             ApiException.Kind.REFUSED,
                             "Refused: catalog '"
                                     + catalog.name()
-                                    + "' cannot go: it lists pieces that have not expired or whose room is not free yet, or a running backup will end in it",
-                            "Move its clients (holdfast client set NAME --catalog OTHER). Their old backups stay in it until they expire, or you end them: holdfast expire --help");
+                                    + "' cannot be removed: it lists backups that have not expired or whose space is not free yet, or a running backup will be added to it",
+                            "Move its clients (holdfast client set NAME --catalog OTHER). Their old backups stay in it until they expire, or you expire them: holdfast expire --help");
                 });
     }
 

@@ -260,8 +260,11 @@ final class RestoreTestVerdicts {
         } catch (CertificateException | JsonProcessingException | FormatException e) {
             throw new ApiException(
                     ApiException.Kind.FAILED,
-                    "Verdict " + verdict.id() + " in the record cannot be read: " + e.getMessage(),
-                    "No honest node writes such a one. Tell an administrator");
+                    "Verdict "
+                            + verdict.id()
+                            + " in the cluster state cannot be read: "
+                            + e.getMessage(),
+                    "A node may be compromised. Tell an administrator");
         }
     }
 
@@ -278,7 +281,7 @@ final class RestoreTestVerdicts {
             return "This cluster has not given its signer that certificate";
         }
         if (!CertifiedRights.orNone(signed.chain().getFirst()).isOwner()) {
-            return "Its signer is no data owner";
+            return "Its signer is not a data owner";
         }
         return signed.isSignedFor(tls.identity().cluster())
                         && verdict.name().equals(name(judgement.test()))

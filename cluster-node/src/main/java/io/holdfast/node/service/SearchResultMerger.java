@@ -103,7 +103,7 @@ final class SearchResultMerger {
                 gap(
                         client,
                         Cause.LEFT_OUT,
-                        "Its agent answers what it was not asked. Look at that machine");
+                        "Its agent sent an unexpected response. Check that machine");
                 return;
             }
             keep(new Ranked(hit(client, path, asked, times, searched), fit, turn));
@@ -128,7 +128,7 @@ final class SearchResultMerger {
             gap(
                     client,
                     Cause.LEFT_OUT,
-                    "Folders with paths of more than 8,192 bytes were not looked into");
+                    "Folders with paths of more than 8,192 bytes were not searched");
         }
     }
 

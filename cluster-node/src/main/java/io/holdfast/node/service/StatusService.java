@@ -432,9 +432,8 @@ public final class StatusService {
                                         + a.site().word()
                                         + " is abandoned since "
                                         + Moment.of(a.timeMicros()).iso()
-                                        + ": once that can be taken back no more (undeleteSeconds"
-                                        + " in node.yml), expired data goes without waiting for"
-                                        + " it"));
+                                        + ": after the undo period (undeleteSeconds in node.yml),"
+                                        + " expired data is deleted without waiting for it"));
         PoolQueries.of(state).stream()
                 .filter(pool -> !pool.state().equals("steady"))
                 .forEach(pool ->
@@ -455,7 +454,7 @@ public final class StatusService {
     HealthView health() {
         SiteController c = controller();
         Map<String, String> checks = new TreeMap<>();
-        checks.put("raft", log.state().isSeeded() ? "ok" : "no lineage is open or seeded yet");
+        checks.put("raft", log.state().isSeeded() ? "ok" : "the cluster state is not loaded yet");
         checks.put("site", c.problem().isEmpty() ? "ok" : c.problem());
         checks.put("shipping", shipping.text());
         boolean writable = c.serves() && log.state().isSeeded();

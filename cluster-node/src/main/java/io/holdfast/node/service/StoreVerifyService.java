@@ -163,7 +163,7 @@ final class StoreVerifyService {
                 read.found(),
                 read.left(),
                 read.pieces(),
-                "lacks " + pieces + " of the pieces that the record proves to be there");
+                "lacks " + pieces + " of the backups that it should have");
     }
 
     private List<VerificationView.Piece> pieces(List<ChunkId> headers) {

@@ -137,11 +137,12 @@ class ApprovalGateTest {
 
         UUID off = ada.switchFourEyes(new ApprovalApi.Switch(false, null)).result().id();
         ResourceView list = fixture.view("four-eyes", "people");
-        fixture.assertForbidden(() -> ada.deleteResource(list.id()), "by hand");
+        fixture.assertForbidden(() -> ada.deleteResource(list.id()), "edited directly");
         fixture.assertForbidden(
-                () -> ada.change(new Requests.Changes(List.of(list), List.of())), "by hand");
+                () -> ada.change(new Requests.Changes(List.of(list), List.of())),
+                "edited directly");
         fixture.assertForbidden(
-                () -> ada.putResource(fixture.view("approval", off.toString())), "by hand");
+                () -> ada.putResource(fixture.view("approval", off.toString())), "edited directly");
         assertThat(ada.approvals().on()).isTrue();
         approve(eve, off);
 
@@ -277,7 +278,7 @@ class ApprovalGateTest {
         fixture.cluster.put(
                 TestCluster.client("vault", "127.10.11.25:3456", "").toResource(new UUID(9, 5)));
         assertThatThrownBy(() -> approve(sam, id))
-                .hasMessageContaining("other things than it says");
+                .hasMessageContaining("no longer do what it says");
         assertThat(fixture.reached).isEmpty();
     }
 

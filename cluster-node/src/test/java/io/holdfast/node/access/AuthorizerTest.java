@@ -43,7 +43,7 @@ class AuthorizerTest {
                 () ->
                         Authorizer.before(Apis.of(fixture.fake), fixture::state, () -> fixture.now)
                                 .status(),
-                "nobody is known");
+                "not authenticated");
     }
 
     private static Requests.Restore restore(String to) {
@@ -109,7 +109,7 @@ class AuthorizerTest {
     void sealedKeysAndNamesOfFilesAreForWhoNeedsThem() {
         NodeApi officer = as("security-officer");
         assertThat(ApiJson.print(List.of(officer.resources(null), officer.job(FakeNodeApi.JOB))))
-                .contains("www", "left out: 1")
+                .contains("www", "hidden: 1")
                 .doesNotContain("c2VjcmV0", "slot.", "a/b");
         NodeApi other = as(ALL_BUT);
         assertThat(officer.jobCourse(FakeNodeApi.JOB).job().message()).doesNotContain("a/b");
@@ -136,13 +136,13 @@ class AuthorizerTest {
         Resource group = fixture.view("group", "web").toResource();
         Resource large = group.withOptional("note", "x".repeat((int) RecordGrowthLimit.RESOURCES));
         assertThatThrownBy(() -> bob.putResource(ResourceView.of(large, -1)))
-                .hasMessageContaining("MiB of the cluster's record");
+                .hasMessageContaining("MiB of the cluster state");
         assertThat(fixture.reached).isEmpty();
 
         as("administrator").putResource(ResourceView.of(large, -1));
         Resource added = TestCluster.client("new", "127.10.11.25:3456", "").toResource(NEW);
         assertThatThrownBy(() -> bob.putResource(ResourceView.of(added, -1)))
-                .hasMessageContaining("MiB of the cluster's record");
+                .hasMessageContaining("MiB of the cluster state");
         bob.putResource(ResourceView.of(group, -1));
         bob.putResource(ResourceView.of(added, -1));
     }
@@ -189,7 +189,7 @@ class AuthorizerTest {
                 "backup-operator,restore-operator:group=web|client|crit|group|web|restore files",
                 "backup-operator|client|www|runBefore|wipe|programs",
                 "backup-operator|client|www|domainKey|other|keys",
-                "backup-operator|policy|month|retention|last 1|end sooner",
+                "backup-operator|policy|month|retention|last 1|expire sooner",
                 "dr-operator|client|www|owner|bob|change client"
             })
     void noWriteEscalatesPrivileges(

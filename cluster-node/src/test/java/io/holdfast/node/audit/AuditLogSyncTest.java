@@ -172,7 +172,7 @@ class AuditLogSyncTest {
         l1.clerk.round();
         assertThat(d1.problems())
                 .isNotEmpty()
-                .allMatch(p -> p.startsWith("600 deeds of node l1 have not entered"));
+                .allMatch(p -> p.startsWith("600 audit entries of node l1 are missing after"));
         l1 = cluster.start("l1");
         cluster.settle();
         assertThat(d1.find("alone"))

@@ -151,13 +151,13 @@ class AuditOverRestTest {
         assertThat(l1.find("policy"))
                 .extracting(e -> String.join("|", e.who(), e.result(), e.node(), e.where()))
                 .containsExactlyInAnyOrder(
-                        "ada|done|l1|192.0.2.9 via 127.0.0.1 (said by 127.0.0.1)",
+                        "ada|done|l1|192.0.2.9 via 127.0.0.1 (reported by 127.0.0.1)",
                         "ada|unknown|d1|127.0.0.1",
                         "node d1|refused|l1|127.0.0.1");
         assertThat(audit("list --who ada --result unknown --since 2026-12-24").out())
                 .hasLineCount(2)
                 .contains("set ack policy protection (no answer; reason: season)");
-        assertThat(audit("list --since 2026-12-27").out()).startsWith("No entry fits");
+        assertThat(audit("list --since 2026-12-27").out()).startsWith("No entry matches");
     }
 
     @Test

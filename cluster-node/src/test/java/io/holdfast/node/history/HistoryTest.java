@@ -289,7 +289,7 @@ class HistoryTest {
                 TestCluster.FIRST,
                 new CatalogRow(empty.row().orElseThrow(), empty.pieceHeader().orElseThrow()));
         assertThat(sentence())
-                .startsWith("Can be restored to one point, 22:13 UTC today, at one site only.");
+                .startsWith("Can be restored from one backup, 22:13 UTC today, at one site only.");
     }
 
     @Test
@@ -297,17 +297,17 @@ class HistoryTest {
         assertThat(sentence()).startsWith("Cannot be restored");
         JobRecord first = backUp(1);
         assertThat(sentence())
-                .startsWith("Can be restored to one point, 22:13 UTC today, at one site only.");
+                .startsWith("Can be restored from one backup, 22:13 UTC today, at one site only.");
         cluster.markProtected(first);
         roundAfter(Duration.ofMinutes(10));
         JobRecord second = backUp(2);
         assertThat(sentence())
                 .contains(
-                        "any of 2 points up to 22:23 UTC today; the newest is at one site only, 1 point at both.");
+                        "any of 2 backups up to 22:23 UTC today; the newest is at one site only, 1 backup at both.");
         cluster.markProtected(second);
-        assertThat(sentence()).contains(", at both sites. No recent restore");
+        assertThat(sentence()).contains(", at both sites. The time for a full restore");
         cluster.expireAt(Site.LOCAL, first);
-        assertThat(sentence()).contains("at both sites but for 1 point.");
+        assertThat(sentence()).contains("at both sites except for 1 backup.");
 
         local.dead = true;
         assertThat(crit(Site.LOCAL).total().good()).as("from the other site").isOne();
@@ -333,7 +333,7 @@ class HistoryTest {
         leader.round();
         used = 50_000;
         roundAfter(Duration.ofDays(1));
-        assertThat(node(Site.DR).storeForecasts().getFirst().sentence()).startsWith("Not known");
+        assertThat(node(Site.DR).storeForecasts().getFirst().sentence()).startsWith("No forecast");
         used += 2_000;
         roundAfter(Duration.ofDays(2));
         assertThat(node(Site.DR).storeForecasts().getFirst().sentence())

@@ -128,7 +128,7 @@ class CatalogRebuildTest {
             }
 
             assertThat(TestFindings.text(findings))
-                    .contains("was not proven whole")
+                    .contains("was not verified")
                     .doesNotContain("lacks chunks");
         }
     }
@@ -173,7 +173,7 @@ class CatalogRebuildTest {
                     .containsExactlyInAnyOrder(first.row().header(), other.row().header());
             assertThat(findings.isClean()).isTrue();
             assertThat(TestFindings.text(findings))
-                    .contains("piece " + first.row().piece() + " of client crit");
+                    .contains("backup " + first.row().piece() + " of client crit");
         }
     }
 

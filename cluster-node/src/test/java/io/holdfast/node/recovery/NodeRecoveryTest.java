@@ -102,8 +102,8 @@ class NodeRecoveryTest {
         assertThat(said.out())
                 .contains(
                         "4 backups of 25 files",
-                        "Passed over: 1",
-                        "Client late is not in the record's copy");
+                        "Skipped: 1",
+                        "Client late is not in the saved cluster state");
         NodeConfig node = NodeConfig.load(bare.resolve("nodes/l1/node.yml"));
         assertThat(node.listen()).isEqualTo(lost.node.listen());
         assertThat(node.collection().undelete()).hasDays(14);
@@ -126,7 +126,7 @@ class NodeRecoveryTest {
                 .isEqualTo(ofLate.domain());
 
         assertThat(withMbr(lost, "recover", "--dir", bare, "--yes").err())
-                .contains("writes over nothing");
+                .contains("overwrites nothing");
         withMbr(lost, "recover", "--dir", folder.resolve("again"), "--yes");
         assertThat(EpochGuard.open(folder.resolve("again/nodes/l1/data/promise")).max().n())
                 .isGreaterThanOrEqualTo(
@@ -160,7 +160,7 @@ class NodeRecoveryTest {
                                     CertificateAuthority.generateKeyPair(new SecureRandom())
                                             .getPrivate())
                             + MbrFormat.keysLine(MbrFormat.keys(text).orElseThrow()));
-            assertThat(withMbr(lost, "verify-mbr").err()).contains("do not fit together");
+            assertThat(withMbr(lost, "verify-mbr").err()).contains("do not match");
             Files.writeString(lost.mbr, text);
             flip(lost.passphrase, 0);
             assertThat(withMbr(lost, "verify-mbr").err()).contains("The passphrase does not open");
@@ -189,7 +189,7 @@ class NodeRecoveryTest {
                             StoredCluster.holdfast(
                                             "catalog", "rebuild", "--config", config, "--anew")
                                     .out())
-                    .contains("set aside", "got 1 rows", "Passed over: 1");
+                    .contains("set aside", "got 1 rows", "Skipped: 1");
             assertThat(StoredCluster.holdfast("catalog", "rebuild", "--config", config).out())
                     .contains("got 0 rows");
 

@@ -92,7 +92,7 @@ class RecoveryPlanTest {
                                 says("d1", "STANDBY", false),
                                 says("l2", "ACTIVE", false),
                                 says("l3", "ACTIVE", false)))
-                .hasMessageContaining("nobody leads");
+                .hasMessageContaining("there is no leader");
     }
 
     @Test

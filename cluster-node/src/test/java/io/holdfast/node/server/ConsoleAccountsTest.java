@@ -277,7 +277,7 @@ class ConsoleAccountsTest {
             holdfast("user add ada --role viewer --sso ada@acme.example --passphrase-file @secret");
             Browser ada = new Browser();
             assertThat(ada.get(trip(ada, provider, Map.of("email", "eve@acme.example"))).body())
-                    .contains("no user here");
+                    .contains("not a user here");
             String back = trip(ada, provider, Map.of());
             Browser victim = new Browser();
             victim.get(LOCAL + "/login/sso");
@@ -303,7 +303,7 @@ class ConsoleAccountsTest {
             assertThat(ada.get(trip(ada, provider, Map.of("hf", key))).statusCode()).isEqualTo(303);
         }
         assertThat(new Browser().get(LOCAL + "/login/sso").body())
-                .contains("it is not reached", "name=\"password\"");
+                .contains("it is unreachable", "name=\"password\"");
     }
 
     private void aPortalIsRenewed() throws Exception {

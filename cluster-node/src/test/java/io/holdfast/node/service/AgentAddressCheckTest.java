@@ -24,7 +24,7 @@ class AgentAddressCheckTest {
     void aClientIsNotGivenAnothersAddress() {
         Resource moved = with(other, "address", crit.info().get("address"));
         assertThat(agents.taken(Optional.of(other), moved))
-                .hasValue("address 127.10.11.22:3456 is that of client crit already");
+                .hasValue("address 127.10.11.22:3456 is already used by client crit");
         assertThat(agents.taken(Optional.of(other), with(moved, "retired", "true"))).isEmpty();
         assertThat(agents.taken(Optional.of(with(moved, "retired", "true")), moved))
                 .as("one that comes back")

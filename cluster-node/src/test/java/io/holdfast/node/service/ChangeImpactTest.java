@@ -152,7 +152,7 @@ class ChangeImpactTest {
                         l -> l.startsWith("Client crit and 1 more") && l.contains("P15D instead"));
         assertThat(weaker(Resource.Type.POLICY, "retention", "P99D")).isEmpty();
         assertThat(weaker(Resource.Type.CLIENT, "exclude", "*"))
-                .containsExactly("Client crit: its excludes leave out everything.");
+                .containsExactly("Client crit: its excludes match everything.");
         assertThat(weaker(Resource.Type.DEVICE, "storage", "127.10.11.9:6543"))
                 .anyMatch(l -> l.contains("has no storage at 127.10.11.9:6543"));
     }

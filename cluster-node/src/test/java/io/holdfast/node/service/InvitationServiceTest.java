@@ -154,11 +154,11 @@ class InvitationServiceTest {
     void whatTheRecordHasLetsNobodyInAndOpensNothing() {
         Invitation invitation = invite(AGENT);
         JoinToken guess = token(token.invitation());
-        refused(knock(guess), "never was one");
-        refused(knock(token(TestCluster.CRIT)), "never was one");
+        refused(knock(guess), "is invalid");
+        refused(knock(token(TestCluster.CRIT)), "is invalid");
         refused(
                 new JoinRequest(token.invitation(), invitation.verifier(), "", first.key()),
-                "never was one");
+                "is invalid");
         assertThatThrownBy(() -> guess.open(invitation.field(Invitation.PARCEL)))
                 .isInstanceOf(FormatException.class);
         assertThat(alarms).isEmpty();
@@ -175,7 +175,7 @@ class InvitationServiceTest {
                                 AgentPublicKey.field(Site.LOCAL),
                                 new AgentPublicKey(MADE.plusSeconds(1), knock(token).key())
                                         .print()));
-        refused(first, "enrolled anew");
+        refused(first, "re-enrolled");
         for (String who : List.of(AGENT, "operator/ada")) {
             tls.obey(subject -> Optional.of(MADE).filter(_ -> subject.equals(who)));
             refused(first, who + " was revoked");

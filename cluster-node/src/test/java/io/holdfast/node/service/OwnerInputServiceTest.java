@@ -122,7 +122,7 @@ class OwnerInputServiceTest {
                 log,
                 (_, to, letter) -> {
                     if (postFails) {
-                        throw new IOException("it takes no connection");
+                        throw new IOException("the connection was refused");
                     }
                     sent.add(
                             to
@@ -207,7 +207,7 @@ class OwnerInputServiceTest {
         assertThat(ProtectionDowngrades.of(before, cluster.lookup()))
                 .containsExactly(
                         "Client crit: there is no owner finnace, so nobody sees it in the portal.",
-                        "Owner finance: adda is no user of the role data-owner, and cannot sign in for it.");
+                        "Owner finance: adda is not a user of the role data-owner, and cannot sign in for it.");
     }
 
     @Test
@@ -299,7 +299,7 @@ class OwnerInputServiceTest {
         cluster.complete(cluster.backup(CRIT, 4));
         postFails = true;
         assertThat(sentAfter(Duration.ofHours(1))).isEmpty();
-        assertThat(as("ada", desk::chosen).problem()).isEqualTo("it takes no connection");
+        assertThat(as("ada", desk::chosen).problem()).isEqualTo("the connection was refused");
         postFails = false;
         assertThat(sentAfter(Duration.ofHours(1))).containsExactly("ada@acme.example [done]");
         assertThat(as("ada", desk::chosen).problem()).isNull();

@@ -58,6 +58,6 @@ class PoolChangeWarningsTest {
         assertThat(notes(() -> cluster.put(DeviceResource.of(device).toResource(device.id()))))
                 .singleElement()
                 .asString()
-                .contains("goes on as it was told last, with l1, l4");
+                .contains("is unchanged, with l1, l4");
     }
 }

@@ -156,7 +156,7 @@ class RestoreTestVerdictsTest {
             assertVoid("has not given");
         }
         cluster.put(verdict(PKI.operator("root", "administrator"), TestCluster.CRIT, tested, true));
-        assertVoid("no data owner");
+        assertVoid("not a data owner");
 
         Resource others = verdict(ADA, TestCluster.NONCRIT, tested, true);
         cluster.put(no).set(no.id(), others.info());

@@ -157,7 +157,7 @@ public final class FrameRepairer {
             throws StoreException.Full {
         if (wasHere(id)) {
             if (store.usage().roomBytes() == 0) {
-                throw new StoreException.Full("its disk has only what the node itself needs");
+                throw new StoreException.Full("its disk has only the node's reserve left");
             }
         } else if (!budget.tryStore(frames, bytes)) {
             throw new StoreException.Full(

@@ -81,7 +81,7 @@ public final class SecurityAlarmLog implements SecurityAlarms {
                     "ALARM {}, {}{}: {}",
                     key.subject(),
                     key.kind(),
-                    told == 1 ? "" : ", " + told + " times since it was last told",
+                    told == 1 ? "" : ", " + told + " times since it was last reported",
                     text);
         }
     }

@@ -127,7 +127,7 @@ public final class ChildMain {
                         new Method.Restore(
                                 output,
                                 WireCodec.uuid(what.getJob(), "job id"),
-                                WireCodec.uuid(what.getOrder().getPiece(), "piece id"),
+                                WireCodec.uuid(what.getOrder().getPiece(), "backup id"),
                                 header,
                                 key,
                                 what.getOrder()))

@@ -145,9 +145,9 @@ final class ChildProcess implements AutoCloseable {
         int code = awaitEnd();
         return new JobFailed(
                 (code == OUT_OF_MEMORY
-                                ? "This piece has filled the %d MiB of the process that read it: its client may be stolen"
+                                ? "This backup exhausted the %d MiB of the process that read it: its client may be compromised"
                                         .formatted(heapBytes >> 20)
-                                : "The process that read this piece has ended with exit code %d; the agent's own log may say why"
+                                : "The process that read this backup has ended with exit code %d; the agent's own log may say why"
                                         .formatted(code))
                         + (writes
                                 ? ". Whatever it has written stays; of a dump, a half-loaded database named holdfast_*"

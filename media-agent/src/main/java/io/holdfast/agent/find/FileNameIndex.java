@@ -93,7 +93,7 @@ public final class FileNameIndex implements AutoCloseable {
             if (pieces.size() > JobTickets.MAX_PIECES) {
                 throw new FormatException(
                         "order to find",
-                        pieces.size() + " pieces",
+                        pieces.size() + " backups",
                         0,
                         "at most " + JobTickets.MAX_PIECES);
             }
@@ -274,7 +274,7 @@ public final class FileNameIndex implements AutoCloseable {
             throw new JobFailed(
                     "The index would take more than a fifth of the free space at "
                             + file
-                            + "; make room there");
+                            + "; free up space there");
         }
     }
 
@@ -317,7 +317,7 @@ public final class FileNameIndex implements AutoCloseable {
     }
 
     private void discard(IOException why) throws IOException {
-        LOG.info("the index of names {} is made anew: {}", file, why.getMessage());
+        LOG.info("the index of names {} is rebuilt: {}", file, why.getMessage());
         Files.deleteIfExists(file);
         failures.clear();
     }

@@ -56,7 +56,7 @@ final class IndexFile {
         int number = in.readUInt32();
         if (number < 0 || number > most) {
             throw new StoreException.Corrupt(
-                    "The index has " + number + " where at most " + most + " may stand");
+                    "The index has " + number + " where at most " + most + " is allowed");
         }
         return number;
     }

@@ -238,7 +238,7 @@ final class IndexMerge {
         heldBytes += cursor.bytes;
         if (heldBytes > MAX_HELD_BYTES || cursor.path.length > IndexFile.MAX_PATH_BYTES) {
             throw new JobFailed(
-                    "A backup has too many large folders in each other, or too long a name, to be indexed");
+                    "A backup has too many large nested folders, or too long a name, to be indexed");
         }
         cursors.add(cursor);
     }

@@ -174,7 +174,7 @@ public final class AgentJoinCommand {
             throw new IOException(
                     "Folder "
                             + home
-                            + " has the keys of another client of that name. Stop its agent, move the folder away, and run the same line here again.");
+                            + " has the keys of another client of that name. Stop its agent, move the folder away, and run the same command here again.");
         }
         new MemberCredentials(
                         welcome.root(),
@@ -209,7 +209,7 @@ public final class AgentJoinCommand {
                     .map(at ->
                             "It listens at "
                                     + at
-                                    + ", and servers dial port "
+                                    + ", and servers connect to port "
                                     + wanted.requirePort()
                                     + ". Change 'listen' in "
                                     + config

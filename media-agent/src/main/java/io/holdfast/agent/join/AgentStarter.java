@@ -83,7 +83,7 @@ final class AgentStarter {
             return Optional.of("no systemd runs here");
         }
         if (!FileAccessCheck.isRoot()) {
-            return Optional.of("only root makes services");
+            return Optional.of("only root can install services");
         }
         if (!OF_UNITS.equals(home.getParent())) {
             return Optional.of("services have their folders in " + OF_UNITS);
@@ -141,11 +141,11 @@ final class AgentStarter {
                 + log
                 + ".\nNothing starts it after a reboot, because "
                 + why
-                + ". Have this run then:\n  "
+                + ". Run this at boot:\n  "
                 + byHand()
                 + (FileAccessCheck.isRoot()
                         ? ""
-                        : "\nTo back up all files: stop it, ask for a new line, and paste that as root (sudo -i).");
+                        : "\nTo back up all files: stop it, ask for a new join command, and run that as root (sudo -i).");
     }
 
     private void stopEarlier() throws IOException, InterruptedException {
@@ -212,6 +212,6 @@ final class AgentStarter {
                         + home
                         + " is enrolled, and does not start. See why: "
                         + look
-                        + "\nThen run the same line here again.");
+                        + "\nThen run the same command here again.");
     }
 }

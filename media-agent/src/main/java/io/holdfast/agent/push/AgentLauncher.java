@@ -128,7 +128,8 @@ public final class AgentLauncher {
                 int code = watch(start(agent));
                 if (code == AGAIN
                         && new InstalledPackages(dataDir).agent().equals(Optional.of(agent))) {
-                    throw new IOException("it has ended to make way, and there is no other agent");
+                    throw new IOException(
+                            "it has ended for an upgrade, and there is no other agent");
                 }
                 return code;
             } catch (IOException e) {

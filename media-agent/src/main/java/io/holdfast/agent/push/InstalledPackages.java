@@ -60,7 +60,7 @@ final class InstalledPackages {
                 AttestedStatement one = AttestedStatement.parse(Files.readString(file));
                 statements.put(one.statement().subject(), one);
             } catch (IOException | FormatException e) {
-                log.warn("{} is passed over: {}", file, e.getMessage());
+                log.warn("{} is skipped: {}", file, e.getMessage());
             }
         }
         for (Path file : files("installed")) {
@@ -71,7 +71,7 @@ final class InstalledPackages {
                 }
                 all.stream().findFirst().ifPresent(p -> methods.put(p.manifest().name(), all));
             } catch (IOException | IllegalArgumentException e) {
-                log.warn("{} is passed over: {}", file, e.toString());
+                log.warn("{} is skipped: {}", file, e.toString());
             }
         }
     }

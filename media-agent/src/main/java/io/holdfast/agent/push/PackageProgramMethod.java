@@ -150,7 +150,7 @@ final class PackageProgramMethod implements StreamMethod {
             if (disk.isFull(0)) {
                 throw new JobFailed(
                         manifest.title()
-                                + " was ended: it would fill its disk, of which a reserve is kept. What it has written stays");
+                                + " was killed: it would fill its disk, of which a reserve is kept. What it has written stays");
             }
             Uninterruptibles.joinUninterruptibly(reading, LOOK);
         }
@@ -168,7 +168,7 @@ final class PackageProgramMethod implements StreamMethod {
                             + identifier
                             + ": its location "
                             + (touches.location()
-                                    ? "is no absolute path"
+                                    ? "is not an absolute path"
                                     : "begins like an option"),
                     touches.location() ? "Write " + name() + ":///PATH" : "Correct it");
         }
@@ -277,7 +277,7 @@ final class PackageProgramMethod implements StreamMethod {
             throw late.getNow(false)
                     ? new JobFailed(
                             manifest.title()
-                                    + " was ended: its package allows it "
+                                    + " was killed: its package allows it "
                                     + TimeSpan.of(limit))
                     : e;
         } finally {

@@ -152,7 +152,8 @@ public final class PackageReceiver {
             } catch (GeneralSecurityException | FormatException e) {
                 refused.add(
                         LogSanitizer.of(
-                                "Refused what is said of " + subject + ": " + e.getMessage(), 300));
+                                "Refused the statement about " + subject + ": " + e.getMessage(),
+                                300));
             }
         }
         if (news) {

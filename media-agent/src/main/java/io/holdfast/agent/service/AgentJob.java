@@ -86,7 +86,7 @@ final class AgentJob {
                                             + " further lines are in the agent's own log"
                                             + (logged < MOST_LOGGED_CHARS
                                                     ? ""
-                                                    : ", as far as it takes them of one job"))
+                                                    : ", up to its limit per job"))
                             .build());
             dropped = 0;
         }

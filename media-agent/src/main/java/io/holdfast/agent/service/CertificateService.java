@@ -62,14 +62,14 @@ public final class CertificateService extends CertificatesGrpc.CertificatesImplB
                     RpcErrors.status(
                             ErrorDetail.Code.UNAUTHORIZED,
                             String.valueOf(e.getMessage()),
-                            "Look at the record's key of this client",
+                            "Check this client's registered key",
                             null));
         } catch (IOException e) {
             answer.onError(
                     RpcErrors.status(
                             ErrorDetail.Code.UNAVAILABLE,
-                            "Agent " + tls.identity().id() + " cannot keep it: " + e.getMessage(),
-                            "Look at its disk",
+                            "Agent " + tls.identity().id() + " cannot save it: " + e.getMessage(),
+                            "Check its disk",
                             null));
         }
     }

@@ -93,7 +93,7 @@ final class HookedBackups {
                     : outcome.setState(Outcome.State.COMPLETED_WITH_WARNINGS)
                             .setWarnings(outcome.getWarnings() + 1)
                             .setMessage(
-                                    "The backup is whole, but its snapshot is not removed; the job's log says why");
+                                    "The backup is complete, but its snapshot is not removed; the job's log says why");
         };
     }
 
@@ -138,7 +138,7 @@ final class HookedBackups {
             }
         } catch (InterruptedException e) {
             Thread.currentThread().interrupt();
-            throw new IOException("The agent stops", e);
+            throw new IOException("The agent is stopping", e);
         }
     }
 
@@ -170,9 +170,9 @@ final class HookedBackups {
         return outcome.setState(Outcome.State.COMPLETED_WITH_WARNINGS)
                 .setAfterFailed(true)
                 .setMessage(
-                        "The backup is whole, but program "
+                        "The backup is complete, but program "
                                 + what.getRunAfter()
-                                + " did not do its work after it; the job's log says why");
+                                + " failed after it; the job's log says why");
     }
 
     /** @return whether all is well; else that is told */
@@ -211,7 +211,7 @@ final class HookedBackups {
                 hooking.release();
             }
         } catch (IOException e) {
-            log.error("what job {} owes is done again at the next start", job, e);
+            log.error("cleanup of job {} is retried at the next start", job, e);
         }
     }
 
@@ -231,7 +231,7 @@ final class HookedBackups {
                         String source = Identifier.parse(order.getInput()).location();
                         thaw(job, order.getBackup(), source);
                     } catch (InvalidProtocolBufferException | FormatException e) {
-                        log.error("what job {} owes cannot be read", job, e);
+                        log.error("the pending cleanup of job {} cannot be read", job, e);
                     }
                 });
     }

@@ -154,8 +154,7 @@ public final class JobStateStore {
                                     .setMessage(
                                             "The agent's record of job "
                                                     + job
-                                                    + " is damaged; look for its piece in the"
-                                                    + " storage, or run the job again")
+                                                    + " is damaged; look for its backup in the storage, or run the job again")
                                     .build()));
         }
     }

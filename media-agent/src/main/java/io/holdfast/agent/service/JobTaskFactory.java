@@ -73,7 +73,7 @@ final class JobTaskFactory {
             case WHAT_NOT_SET ->
                     throw RpcErrors.refused(
                             "Refused job " + id + ": it orders neither backup nor restore",
-                            "Correct the order");
+                            "Correct the job request");
         };
     }
 
@@ -103,7 +103,7 @@ final class JobTaskFactory {
                 new PieceWriter.Spec(
                         id,
                         WireCodec.record(
-                                WireCodec.uuid(what.getPiece(), "piece id"), what.getFields()),
+                                WireCodec.uuid(what.getPiece(), "backup id"), what.getFields()),
                         chunking);
         ClientKeys keys = options.keys().get();
         Method.Backup backup = new Method.Backup(input, piece, keys, incremental, epoch, what);
@@ -162,12 +162,12 @@ final class JobTaskFactory {
 
     private static String failure(RemoteException e) {
         if (e instanceof RemoteException.Unknown unknown && unknown.said().isPresent()) {
-            return "runs, but has failed the job. "
+            return "is running, but failed the job. "
                     + unknown.said().get()
-                    + ". Mend that, then run the job again";
+                    + ". Fix that, then run the job again";
         }
-        return "does not answer. What it has acknowledged is kept. Start it, or mend the way to it,"
-                + " then run the job again; only what it lacks is sent";
+        return "does not answer. Data already stored is kept. Start it, or fix"
+                + " the connection, then run the job again; only missing data is sent";
     }
 
     /** The methods that serve an input now, each with its version. */
@@ -190,7 +190,7 @@ final class JobTaskFactory {
                 new Method.Restore(
                         output,
                         id,
-                        WireCodec.uuid(what.getPiece(), "piece id"),
+                        WireCodec.uuid(what.getPiece(), "backup id"),
                         WireCodec.chunkId(what.getPieceHeader()),
                         key(what.hasGrant(), what.getGrant()),
                         what);
@@ -272,7 +272,7 @@ final class JobTaskFactory {
                             + ", not '"
                             + identifier.method()
                             + "'",
-                    "Correct the order");
+                    "Correct the job request");
         }
     }
 

@@ -436,7 +436,7 @@ public final class MediaAgentService extends MediaAgentGrpc.MediaAgentImplBase
     private static Outcome.Builder checkpointed() {
         return Outcome.newBuilder()
                 .setState(Outcome.State.CHECKPOINTED)
-                .setMessage("Stopped for a planned move; what the storage has is kept");
+                .setMessage("Stopped for a switchover; data already stored is kept");
     }
 
     @Override
@@ -505,7 +505,7 @@ public final class MediaAgentService extends MediaAgentGrpc.MediaAgentImplBase
         UUID job;
 
         try {
-            PeerIdentity.currentIn(SERVERS, "listing a piece");
+            PeerIdentity.currentIn(SERVERS, "listing a backup");
             epoch = check.accept(order.getContext()).epoch();
             TicketBody ticket = JobTickets.read(order.getTicket());
             job = WireCodec.uuid(ticket.getJob(), "job id");
@@ -548,7 +548,7 @@ public final class MediaAgentService extends MediaAgentGrpc.MediaAgentImplBase
         answer(
                 reply,
                 () -> {
-                    PeerIdentity.currentIn(SERVERS, "lending a piece");
+                    PeerIdentity.currentIn(SERVERS, "lending a backup");
                     check.accept(order.getContext());
                     return OwnerPermits.lend(order, options.keys().get(), options.tls());
                 });
@@ -582,7 +582,7 @@ public final class MediaAgentService extends MediaAgentGrpc.MediaAgentImplBase
     private static <T> void sendEntry(Stream<T> stream, T entry) {
         try {
             if (!stream.send(entry)) {
-                throw new CancellationException("nobody listens any more");
+                throw new CancellationException("the caller has disconnected");
             }
         } catch (InterruptedException e) {
             Thread.currentThread().interrupt();

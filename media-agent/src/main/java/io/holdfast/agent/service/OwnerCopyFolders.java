@@ -164,11 +164,13 @@ final class OwnerCopyFolders {
         Path above = Objects.requireNonNullElse(target.getParent(), target);
         if (!Files.isDirectory(above)) {
             throw new JobFailed(
-                    "The folder for copies, " + above + ", is not there; nothing was restored");
+                    "The folder for copies, " + above + ", does not exist; nothing was restored");
         }
         if (!Files.notExists(target, LinkOption.NOFOLLOW_LINKS)) {
             throw new JobFailed(
-                    "A copy needs a new folder, and " + target + " is there; nothing was restored");
+                    "A copy needs a new folder, and "
+                            + target
+                            + " already exists; nothing was restored");
         }
         Optional<String> program = output.param("program");
         if (program.isPresent()) {

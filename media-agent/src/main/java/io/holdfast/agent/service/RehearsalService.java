@@ -261,7 +261,7 @@ public final class RehearsalService extends RehearsalGrpc.RehearsalImplBase {
                 RestoreJob.Spec spec =
                         new RestoreJob.Spec(
                                 id,
-                                WireCodec.uuid(order.getPiece(), "piece id"),
+                                WireCodec.uuid(order.getPiece(), "backup id"),
                                 header,
                                 io.holdfast.agent.files.PathBytes.of(folder.toAbsolutePath()),
                                 List.of(),

@@ -101,7 +101,7 @@ public final class DeviceSettingsHandler {
         if (request.hasFields()) {
             CatalogRecord ordered =
                     WireCodec.record(
-                            WireCodec.uuid(request.getPiece(), "piece id"), request.getFields());
+                            WireCodec.uuid(request.getPiece(), "backup id"), request.getFields());
             // Else a node could have the device seal a header in the name of a reference device.
             if (!ordered.client().equals(keys.get().client())) {
                 throw new IOException(
@@ -158,13 +158,13 @@ public final class DeviceSettingsHandler {
                             trust.key(),
                             request.getGroup().getPadsList());
         } catch (WrongKey e) {
-            throw new IOException("This device does not obey " + e.getMessage(), e);
+            throw new IOException("This device rejects " + e.getMessage(), e);
         }
         Instant now = clock.instant();
         if (now.isAfter(order.end())
                 || order.end().isAfter(now.plus(GroupRestoreOrders.LIFE).plus(AHEAD))) {
             throw new IOException(
-                    "The order is good for the seven days until %s, and this device's clock says %s"
+                    "The request is valid for the seven days until %s, and this device's clock says %s"
                             .formatted(order.end(), now));
         }
         SettingsDocument document =
@@ -173,7 +173,7 @@ public final class DeviceSettingsHandler {
                         header -> {
                             if (!header.root().equals(root.id())) {
                                 throw new WrongKey(
-                                        "the piece: the order gives another one to its tag");
+                                        "the backup: the order gives another one to its tag");
                             }
                             return root;
                         });
@@ -183,7 +183,7 @@ public final class DeviceSettingsHandler {
         }
         if (last.isPresent() && !order.end().isAfter(last.get().end())) {
             throw new IOException(
-                    "This device has obeyed a later group restore, " + last.get().job());
+                    "This device has applied a later group restore, " + last.get().job());
         }
         WriteSettingsReply reply = apply(request, adapter, document);
         if (!request.getDryRun()) {

@@ -108,7 +108,7 @@ record FolderSettingsAdapter(Path folder, List<TagRule> keep, SettingsAdapterFac
                     || (depth == 0 && !is.isDirectory())) {
                 throw new IOException(
                         path
-                                + " is no setting: expected a folder with files, symlinks and folders, named in UTF-8, at most "
+                                + " is not a setting: expected a folder with files, symlinks and folders, named in UTF-8, at most "
                                 + DEEPEST
                                 + " deep");
             }
@@ -163,7 +163,9 @@ record FolderSettingsAdapter(Path folder, List<TagRule> keep, SettingsAdapterFac
         boolean exists = Files.exists(folder, NOFOLLOW_LINKS);
         if (exists && !Files.isDirectory(folder, NOFOLLOW_LINKS)) {
             throw new IOException(
-                    folder + " is no folder; name the real one in " + SettingsAdapterFactory.FILE);
+                    folder
+                            + " is not a folder; name the real one in "
+                            + SettingsAdapterFactory.FILE);
         }
         Files.createDirectory(work(), PosixFilePermissions.asFileAttribute(permissions(0700)));
         try {
@@ -208,7 +210,7 @@ record FolderSettingsAdapter(Path folder, List<TagRule> keep, SettingsAdapterFac
                             != Setting.Kind.FOLDER
                     || before.put(name, setting.getKind()) != null) {
                 throw new IOException(
-                        "The backup has a setting that is not in its folder; its device may be stolen");
+                        "The backup has a setting that is not in its folder; its device may be compromised");
             }
         }
     }

@@ -182,6 +182,6 @@ public final class SettingsAdapterFactory {
         } catch (URISyntaxException e) {
             // Said below.
         }
-        throw value.refuse("a URL of http or https; a password belongs into 'headers'");
+        throw value.refuse("a URL of http or https; a password belongs in 'headers'");
     }
 }

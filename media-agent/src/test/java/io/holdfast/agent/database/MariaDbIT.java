@@ -116,7 +116,7 @@ class MariaDbIT extends DatabaseServers {
         assertThat(maria("live", "SHOW TABLES")).doesNotContain("later");
         assertNothingIsLeft();
         assertThatThrownBy(() -> client.restore(good, "mariadb://mysql", ClientMachine::overwrite))
-                .hasMessageContaining("server's own");
+                .hasMessageContaining("a system database");
     }
 
     @Test
@@ -263,7 +263,7 @@ class MariaDbIT extends DatabaseServers {
                 "(cat agent/databases/mariadb.conf; echo programs = $PWD/cutting) > agent/databases/mariadb@cutting.conf");
 
         assertThat(failed(client.backup("mariadb://cut?server:cutting").run()))
-                .containsAnyOf("out of range", "not given all rows");
+                .containsAnyOf("out of range", "not return all rows");
     }
 
     @Test
@@ -405,7 +405,7 @@ class MariaDbIT extends DatabaseServers {
                 EXECUTE IMMEDIATE CONCAT('CREATE VIEW `', _utf8mb3 x'EFBFBD', '` AS SELECT 1');
                 """;
 
-        assertThat(failed(client.restore(forged(dump), "mariadb://alias"))).contains("no UTF-8");
+        assertThat(failed(client.restore(forged(dump), "mariadb://alias"))).contains("not UTF-8");
         assertThat(maria("", "SHOW DATABASES").lines()).doesNotContain("alias");
     }
 

@@ -46,7 +46,7 @@ class MariaDbLogsIT extends DatabaseServers {
                                 .logOf(LogLine.Level.WARNING))
                 .singleElement()
                 .asString()
-                .contains("not played")
+                .contains("not replayed")
                 .endsWith("TRUNCATE diary.t");
         assertThat(failed(client.restore(second, "mariadb://diary3?until:" + dropped)))
                 .contains("denied");
@@ -63,7 +63,7 @@ class MariaDbLogsIT extends DatabaseServers {
         assertThat(client.after(second, "mariadb://diary").run().logOf(LogLine.Level.WARNING))
                 .singleElement()
                 .asString()
-                .contains("The dump is whole");
+                .contains("The dump is complete");
     }
 
     @Test

@@ -242,7 +242,7 @@ class PostgresIT extends DatabaseServers {
         assertThat(client.after(second, "pgbase://main").run().logOf(LogLine.Level.WARNING))
                 .singleElement()
                 .asString()
-                .contains("The dump is whole", "lacks the segment");
+                .contains("The dump is complete", "lacks the segment");
     }
 
     private static String diaryOf(String folder) throws IOException {

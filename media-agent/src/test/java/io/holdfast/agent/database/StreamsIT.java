@@ -142,7 +142,7 @@ class StreamsIT extends DatabaseServers {
         Files.write(client.dir.resolve("his/b-journal"), journal(client.dir + "/hers-mj0123459AB"));
         var _ = client.backup(his + "b").complete();
         client.sh("ln -f his/b his/b-journal");
-        assertThat(failed(client.backup(his + "b").run())).contains("second name");
+        assertThat(failed(client.backup(his + "b").run())).contains("hard link");
         assertThat(client.dir.resolve("hers")).exists();
     }
 
@@ -160,9 +160,9 @@ class StreamsIT extends DatabaseServers {
         assertThat(failed(client.backup("exec://ldap").run()))
                 .contains("exec/ldap/backup", "does not allow");
         assertThatThrownBy(() -> client.backup("exec://../hooks"))
-                .hasMessageContaining("no plain name");
+                .hasMessageContaining("not a plain name");
         assertThatThrownBy(() -> client.backup("rman://a;reboot"))
-                .hasMessageContaining("no plain name");
+                .hasMessageContaining("not a plain name");
         client.program("agent/exec/ldap/backup", "echo \"$HOLDFAST_WHAT $*\"");
         client.program(
                 "agent/exec/ldap/restore",
@@ -176,7 +176,7 @@ class StreamsIT extends DatabaseServers {
         assertThat(failed(client.restore(backup, "exec://ldap/copy", client::foreign)))
                 .contains("restore-foreign", "?trusted");
         assertThat(failed(client.restore(backup, "postgres://x")))
-                .contains("no dump of this method");
+                .contains("not a dump of this method");
         client.sh("chmod -x agent/exec/ldap/restore");
         assertThat(failed(client.restore(backup, "exec://ldap/copy")))
                 .contains("not executable", "chmod +x");

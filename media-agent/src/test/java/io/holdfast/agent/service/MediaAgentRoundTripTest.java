@@ -183,7 +183,7 @@ class MediaAgentRoundTripTest {
         assertThat(unfound.logOf(LogLine.Level.ERROR))
                 .singleElement()
                 .asString()
-                .contains("no/such", "not in the piece");
+                .contains("no/such", "not in the backup");
     }
 
     @Test

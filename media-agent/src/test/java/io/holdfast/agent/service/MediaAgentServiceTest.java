@@ -293,7 +293,7 @@ class MediaAgentServiceTest {
             store.unreadable = true;
             Run restore = away.run(away.restoreOrder(order, backup, dir.resolve("to")).build());
             assertThat(restore.outcome.getMessage())
-                    .contains("runs, but has failed", "its disk or its bucket");
+                    .contains("is running, but failed", "its disk or its bucket");
         }
     }
 

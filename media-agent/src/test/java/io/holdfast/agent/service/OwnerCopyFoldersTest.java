@@ -155,7 +155,7 @@ class OwnerCopyFoldersTest {
         assertThat(spoilt.logOf(LogLine.Level.ERROR))
                 .singleElement()
                 .asString()
-                .endsWith("test-1/a has other content than the piece");
+                .endsWith("test-1/a differs from the backup");
         program("[ $HOLDFAST_STEP != start ] || { echo no database; exit 3; }");
         assertThat(restore("copy:test,program:box", "test-2").outcome.getMessage())
                 .isEqualTo("Program box failed with exit code 3: no database");
@@ -201,6 +201,6 @@ class OwnerCopyFoldersTest {
         order.getRestoreBuilder().setDryRun(true);
         Outcome outcome = fixture.run(order.build()).outcome;
         assertThat(outcome.getState()).isEqualTo(Outcome.State.FAILED);
-        assertThat(outcome.getMessage()).contains("The folder for copies", "is not there");
+        assertThat(outcome.getMessage()).contains("The folder for copies", "does not exist");
     }
 }

@@ -221,9 +221,10 @@ class DeviceSettingsHandlerTest {
         assertRefused(east, order(east, OPERATOR, now), "none of its rules fits");
         assertRefused(house, order(house, OPERATOR, now.minus(Duration.ofDays(8))), "seven days");
         assertRefused(house, order(house, OPERATOR, now.plus(Duration.ofDays(2))), "seven days");
-        assertRefused(house, order(house, PKI.member("node", "l1"), now), "no operator");
-        assertRefused(house, order(house, house.tls, now), "no operator");
-        assertRefused(house, order(house, PKI.operator("viewer"), now), "may restore nothing");
+        assertRefused(house, order(house, PKI.member("node", "l1"), now), "not an operator");
+        assertRefused(house, order(house, house.tls, now), "not an operator");
+        assertRefused(
+                house, order(house, PKI.operator("viewer"), now), "without restore permission");
 
         WriteSettingsRequest.Builder swapped = order(house, OPERATOR, now).setPiece(north);
         GroupOrder.Builder order = swapped.getGroupBuilder().getOrderBuilder();
@@ -238,7 +239,7 @@ class DeviceSettingsHandlerTest {
         Thing model = new Thing("Acme South", "cool");
         SettingsPiece piece = model.piece();
 
-        assertRefused(house, granted(piece, model.tls), "no operator");
+        assertRefused(house, granted(piece, model.tls), "not an operator");
         assertRefused(house, granted(south, OPERATOR), "for the tag 'South'");
         assertThat(house.take(granted(piece, OPERATOR))).isTrue();
     }

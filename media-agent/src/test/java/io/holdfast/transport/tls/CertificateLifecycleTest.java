@@ -223,7 +223,7 @@ class CertificateLifecycleTest {
                         pki.member("node", "l1"),
                         pki.member("agent", "c1").chain().get(0).getPublicKey());
         open.add(channel::shutdownNow);
-        assertThat(refused(channel)).hasMessageContaining("it has not the key that is recorded");
+        assertThat(refused(channel)).hasMessageContaining("it does not have the registered key");
     }
 
     // ---------------------------------------------------------------- revocation
@@ -479,7 +479,7 @@ class CertificateLifecycleTest {
             if (role.equals("agent")) {
                 RemoteException refusal = refused(channel);
                 assertThat(refusal).isInstanceOf(RemoteException.Unavailable.class);
-                assertThat(refusal).hasMessageContaining("has not read the cluster's record");
+                assertThat(refusal).hasMessageContaining("has not read the cluster state");
                 list.current(true);
             }
             assertThat(

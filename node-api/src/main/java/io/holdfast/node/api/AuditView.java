@@ -57,7 +57,7 @@ public record AuditView(
 
     /** From where, for people: {@code 192.0.2.7 (said by 10.0.0.1)}. */
     public String where() {
-        return said.isEmpty() ? from : said.replace(" ", " via ") + " (said by " + from + ")";
+        return said.isEmpty() ? from : said.replace(" ", " via ") + " (reported by " + from + ")";
     }
 
     /** The detail, with what else is to be said of this entry. */

@@ -72,7 +72,7 @@ public record EntryView(
                 "Only the first "
                         + listed
                         + " entries are listed. To see more, name a folder, or what is below it:"
-                        + " holdfast ls PIECE PATH";
+                        + " holdfast ls BACKUP PATH";
         return new EntryView(text, "more", 0, 0, 0, 0, 0, null);
     }
 
@@ -81,7 +81,7 @@ public record EntryView(
         String text =
                 (folders == 1 ? "1 folder is" : folders + " folders are")
                         + " listed without what is below: too deep, or with too long a name, to be"
-                        + " restored. To look into one, name it: holdfast ls PIECE PATH";
+                        + " restored. To look into one, name it: holdfast ls BACKUP PATH";
         return new EntryView(text, "more", 0, 0, 0, 0, 0, null);
     }
 

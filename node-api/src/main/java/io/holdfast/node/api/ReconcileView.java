@@ -66,9 +66,9 @@ public record ReconcileView(
                         "The returned site has revoked "
                                 + one.resource()
                                 + ", and that is not in force here; nothing was signed.",
-                        "Take it over: holdfast reconcile apply "
+                        "Apply it: holdfast reconcile apply "
                                 + one.item()
-                                + ". If that site was in wrong hands: holdfast reconcile sign --drop-revocations");
+                                + ". If that site was compromised: holdfast reconcile sign --drop-revocations");
             }
         }
     }

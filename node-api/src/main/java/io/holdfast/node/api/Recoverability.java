@@ -45,19 +45,19 @@ public record Recoverability(List<String> parts) {
                 client.points() > 1
                         ? String.format(
                                 Locale.ROOT,
-                                "to any of *%,d points up to %s*",
+                                "from any of *%,d backups up to %s*",
                                 client.points(),
                                 when)
                         : client.points() == 1
-                                ? "to *one point, " + when + "*"
+                                ? "from *one backup, " + when + "*"
                                 : "up to *" + when + "*";
         HistoryView.Restore restore = client.restore();
         return "Can be restored "
                 + points
                 + where(client)
                 + (restore == null
-                        ? " No recent restore tells how long a whole one takes."
-                        : " A whole restore takes about *"
+                        ? " The time for a full restore has not been measured recently."
+                        : " A full restore takes about *"
                                 + span(restore.seconds())
                                 + "*, measured "
                                 + day(restore.measured(), now, dates)
@@ -73,19 +73,19 @@ public record Recoverability(List<String> parts) {
                     + (alone == 0
                             ? ""
                             : " "
-                                    + Counts.of(alone, "point")
+                                    + Counts.of(alone, "backup")
                                     + (alone == 1 ? " has" : " have")
                                     + " no second copy.");
         }
         if (client.atBoth()) {
             return alone == 0
                     ? ", at *both sites*."
-                    : ", at *both sites* but for " + Counts.of(alone, "point") + ".";
+                    : ", at *both sites* except for " + Counts.of(alone, "backup") + ".";
         }
         return alone >= client.points()
                 ? ", at *one site only*."
                 : "; *the newest is at one site only*, "
-                        + Counts.of(client.points() - Math.max(1, alone), "point")
+                        + Counts.of(client.points() - Math.max(1, alone), "backup")
                         + " at both.";
     }
 

@@ -32,8 +32,8 @@ public final class RehearsalText {
         RehearsalView.Snapshot of = view.snapshot();
         line(
                 page,
-                "  snapshot: log entry %d, replication %s, %d resources, %d pieces catalogued, %d"
-                        + " protected, %d jobs at risk",
+                "  snapshot: log entry %d, replication %s, %d resources,"
+                        + " %d backups catalogued, %d protected, %d jobs at risk",
                 of.entries(),
                 of.replication(),
                 of.resources(),
@@ -60,7 +60,7 @@ public final class RehearsalText {
                                 millis(s.millis()),
                                 shorter(s.detail())));
         if (view.notStored() != null) {
-            line(page, "This report is NOT in the resource DB: %s", view.notStored());
+            line(page, "This report is NOT in the configuration: %s", view.notStored());
         }
         return page.toString();
     }
@@ -97,7 +97,7 @@ public final class RehearsalText {
     private static void samples(StringBuilder page, List<RehearsalView.Sample> samples) {
         line(page, "Sample restores");
         if (samples.isEmpty()) {
-            line(page, "  none: there is no protected data piece yet");
+            line(page, "  none: there is no protected backup yet");
         }
         samples.stream()
                 .limit(MOST)
@@ -105,19 +105,19 @@ public final class RehearsalText {
                     line(
                             page,
                             "  %s %-12s %s",
-                            s.problems().isEmpty() ? "whole  " : "BROKEN ",
+                            s.problems().isEmpty() ? "intact  " : "BROKEN ",
                             s.client(),
                             shorter(s.dataPiece()));
                     line(
                             page,
-                            "          %s; %d bytes, %d hashes right, %s",
+                            "          %s; %d bytes, %d hashes verified, %s",
                             s.how().equals("RESTORED")
                                     ? "restored by agent "
                                             + dash(s.agent())
                                             + ", "
                                             + s.files()
-                                            + " files read back and thrown away"
-                                    : "no agent with its key: sealed frames and manifest checked",
+                                            + " files read back and discarded"
+                                    : "no agent with its key: encrypted chunks and manifest checked",
                             s.bytes(),
                             s.hashes(),
                             millis(s.millis()));

@@ -198,7 +198,7 @@ public final class Requests {
                                 + (seconds > most ? " is longer than " : " is shorter than ")
                                 + time(seconds > most ? most : least)
                                 + (seconds > most ? ", the longest" : ", the shortest")
-                                + " that a switchover takes; nothing was begun",
+                                + " that a switchover accepts; nothing was started",
                         "See: holdfast switchover --help");
             }
         }
@@ -246,7 +246,7 @@ public final class Requests {
             if (pieces < 0 || pieces > MAX_SAMPLES) {
                 throw new ApiException(
                         ApiException.Kind.USAGE,
-                        "A rehearsal of " + pieces + " pieces; expected 0 to " + MAX_SAMPLES,
+                        "A rehearsal of " + pieces + " backups; expected 0 to " + MAX_SAMPLES,
                         "See: holdfast rehearse --help");
             }
         }
@@ -320,7 +320,7 @@ public final class Requests {
             if (pieces.isEmpty() && unlistedOf == null || pieces.size() > MAX_EXPIRING) {
                 throw new ApiException(
                         ApiException.Kind.USAGE,
-                        "An expiry of " + pieces.size() + " pieces; expected 1 to " + MAX_EXPIRING,
+                        "An expiry of " + pieces.size() + " backups; expected 1 to " + MAX_EXPIRING,
                         "See: holdfast expire --help");
             }
         }
@@ -362,7 +362,7 @@ public final class Requests {
             if (ids.isEmpty() || ids.size() > MAX_EXPIRING) {
                 throw new ApiException(
                         ApiException.Kind.USAGE,
-                        ids.size() + " things to take back; expected 1 to " + MAX_EXPIRING,
+                        ids.size() + " items to undelete; expected 1 to " + MAX_EXPIRING,
                         "See: holdfast undelete --help");
             }
         }

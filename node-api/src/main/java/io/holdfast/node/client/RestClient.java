@@ -243,8 +243,7 @@ public final class RestClient {
                         + caller.get()
                         + ": node "
                         + identity.id()
-                        + " does not carry it out itself, and sends on only what an operator has"
-                        + " signed.",
+                        + " must forward it, and only forwards requests signed by an operator.",
                 "Send it to https://" + node + ", or use the holdfast command, which signs.");
     }
 
@@ -269,7 +268,7 @@ public final class RestClient {
             String why = e.getMessage() == null ? "connection refused" : e.getMessage();
             throw problem(
                     ApiException.Kind.UNAVAILABLE,
-                    "Node " + node + " was not reached (" + why + "); nothing was done.",
+                    "Cannot connect to node " + node + " (" + why + "); nothing was done.",
                     "Check that it runs: holdfast status.",
                     e);
         } catch (SSLException e) {
@@ -280,8 +279,7 @@ public final class RestClient {
                             + " and this command do not trust each other ("
                             + e.getMessage()
                             + "); nothing was done.",
-                    "Check that the context is an operator's of this cluster, and has not"
-                            + " expired.",
+                    "Check that the context belongs to an operator of this cluster, and has not expired.",
                     e);
         } catch (HttpTimeoutException e) {
             throw lost(request, write, "no answer within " + seconds(request), e);
@@ -319,7 +317,7 @@ public final class RestClient {
                 ? problem(
                         ApiException.Kind.UNKNOWN,
                         what + " may or may not have been done: " + why + ".",
-                        "Look at holdfast status and holdfast jobs before you repeat it.",
+                        "Check holdfast status and holdfast jobs before you repeat it.",
                         cause)
                 : problem(
                         ApiException.Kind.UNAVAILABLE,
@@ -339,10 +337,7 @@ public final class RestClient {
         } catch (JsonProcessingException e) {
             throw problem(
                     write ? ApiException.Kind.UNKNOWN : ApiException.Kind.FAILED,
-                    "Node "
-                            + node
-                            + " answered something that is not understood here: "
-                            + e.getOriginalMessage(),
+                    "Node " + node + " sent an invalid response: " + e.getOriginalMessage(),
                     "Compare the versions of node and command.",
                     e);
         }

@@ -16,31 +16,33 @@ import java.util.Set;
  */
 final class FailedFetches {
     private static final String KEPT =
-            ": the rest of its disk and index is kept for other clients. Make room";
+            ": the rest of its disk and index is kept for other clients. Free up space";
 
     private enum Kind {
         LOST(
                 true,
-                "lacks chunks of %s, that neither the others nor the other site give. If they are lost for good, end such pieces: holdfast expire --help"),
+                "lacks chunks of %s, that neither the others nor the other site can supply. If they are permanently lost, expire such backups: holdfast expire --help"),
         NO_ROOM(
                 true,
-                "has no room for its share of %s"
+                "has no space for its share of %s"
                         + KEPT
-                        + "; or revoke the client, and end such pieces: holdfast expire --help"),
+                        + "; or revoke the client, and expire such backups: holdfast expire --help"),
         NOBODYS(
                 false,
-                "lacks chunks of %s, which no catalog lists. Nothing waits for it. To end it: holdfast expire --client %s"),
-        ENDED(false, "has not all of its share of %s, which is about to end. Nothing waits for it"),
+                "lacks chunks of %s, which no catalog lists. Nothing waits for it. To expire it: holdfast expire --client %s"),
+        ENDED(
+                false,
+                "lacks part of its share of %s, which is about to expire. Nothing waits for it"),
         REVOKED(
                 false,
-                "has no room for its share of %s, who is revoked"
+                "has no space for its share of %s, which is revoked"
                         + KEPT
-                        + ", or end such pieces: holdfast expire --help"),
+                        + ", or expire such backups: holdfast expire --help"),
         UNENDABLE(
                 false,
-                "has no room for its share of %s, who is revoked; a lock or a hold keeps that"
+                "has no space for its share of %s, which is revoked; a lock or a hold keeps that"
                         + KEPT
-                        + ". A member that is to leave waits for it; to go on without, stop who leaves: such pieces then need the other site");
+                        + ". A member that is to leave waits for it; to continue without, stop that member: such backups then need the other site");
 
         /** Whether a backup that somebody counts on may not be whole. */
         final boolean hurts;
@@ -147,7 +149,7 @@ final class FailedFetches {
         int count = counts.getOrDefault(kind, 1);
         String client = piece.record().clientName();
         String which =
-                (count > 1 ? count + " pieces, first of piece " : "piece ")
+                (count > 1 ? count + " backups, first of backup " : "backup ")
                         + piece.record().piece()
                         + " of client "
                         + client;

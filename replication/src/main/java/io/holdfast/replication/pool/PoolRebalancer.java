@@ -209,7 +209,7 @@ public final class PoolRebalancer implements PoolMembership, AutoCloseable {
             sentences.add(
                     "storage "
                             + self
-                            + " of its pool lacks chunks; they are put back from the other site");
+                            + " of its pool lacks chunks; they are being repaired from the other site");
         }
         return sentences;
     }
@@ -282,7 +282,7 @@ public final class PoolRebalancer implements PoolMembership, AutoCloseable {
     @Override
     public Marking beforeMark(Set<ChunkId> expired, EndedJobs ended) throws IOException {
         if (!record.isRead()) {
-            return new Later(List.of("its node, which has not read the record yet"));
+            return new Later(List.of("its node, which has not read the cluster state yet"));
         }
         PoolStateView.Ended over = new PoolStateView.Ended(expired, ended);
         Optional<PoolResource> known = pool();

@@ -69,7 +69,7 @@ public final class PoolService extends PoolGrpc.PoolImplBase {
         try {
             var _ = check.acceptStale(request.getContext());
             if (request.getFromPack() < 0 || request.getFromOffset() < 0) {
-                throw RpcErrors.refused("Pieces are listed from a position from 0:0 on", "");
+                throw RpcErrors.refused("Backups are listed from a position from 0:0 on", "");
             }
             replies.onNext(
                     standing(
@@ -121,7 +121,7 @@ public final class PoolService extends PoolGrpc.PoolImplBase {
                     RpcErrors.status(
                             ErrorDetail.Code.UNAVAILABLE,
                             "This storage walks its manifests for many others",
-                            "Ask again later",
+                            "Try again later",
                             null));
             return;
         }

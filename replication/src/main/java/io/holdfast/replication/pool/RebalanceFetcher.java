@@ -376,7 +376,7 @@ final class RebalanceFetcher implements AutoCloseable {
     /** With 0 and 0, only checks that some is left. */
     private void takeSpace(int frames, int bytes) throws StoreException.Full {
         if (!budget.tryStore(frames, bytes)) {
-            throw new StoreException.Full("no room is left for this client");
+            throw new StoreException.Full("no space is left for this client");
         }
     }
 

@@ -206,11 +206,11 @@ final class RebalancePasses {
                     mark,
                     "lacks "
                             + gone
-                            + " of the pieces that the record proves to be there"
+                            + " of the backups that it should have"
                             + (everybody
                                     ? ", as do the others. The other site sends them to a pool of new stores"
                                     : ". Start the members that do not answer")
-                            + "; else: holdfast verify --heal, and end those that it still names: holdfast expire --help");
+                            + "; else: holdfast verify --heal, and expire those that it still names: holdfast expire --help");
         }
         everybody &= !fetcher.unheard;
         boolean leaverAnswers = !pool.goal().nodes().containsAll(answering);
@@ -337,9 +337,9 @@ final class RebalancePasses {
             if (!isOfPool.test(id)) {
                 return RebalanceResult.failed(
                         mark,
-                        "has piece "
+                        "has backup "
                                 + piece.get().record().piece()
-                                + ", which the pool has not. Who joins needs an empty store: move its folder away, then: holdfast storage give-up --help");
+                                + ", which the pool does not. A new member needs an empty store: move its folder away, then: holdfast storage give-up --help");
             }
             long began = nanos.getAsLong();
             if (failed.has(id) || !fetcher.complete(piece.get())) {
@@ -350,8 +350,8 @@ final class RebalancePasses {
         if (fetcher.lackingNodes > 0) {
             return RebalanceResult.failed(
                     mark,
-                    "lacks nodes of manifests that neither the others nor the other site give, so it cannot tell what is garbage."
-                            + " See: holdfast verify --heal; and end the pieces that it still names: holdfast expire --help");
+                    "lacks nodes of manifests that neither the others nor the other site can supply, so it cannot tell what is"
+                            + " garbage. See: holdfast verify --heal; and expire the backups that it still names: holdfast expire --help");
         }
         return new RebalanceResult(
                 mark,

@@ -46,7 +46,7 @@ final class RebalanceThreads implements AutoCloseable {
                                         try {
                                             pause = round.get();
                                         } catch (RuntimeException | OutOfMemoryError e) {
-                                            LOG.warn("{} goes on later", name, e);
+                                            LOG.warn("{} continues later", name, e);
                                         }
                                         goesOn = rest(pause.toNanos());
                                     }

@@ -121,7 +121,7 @@ final class BackgroundCommits {
                     : new IOException(String.valueOf(e.getCause()), e);
         } catch (InterruptedException e) {
             Thread.currentThread().interrupt();
-            throw new InterruptedIOException("while a piece was committed");
+            throw new InterruptedIOException("while a backup was committed");
         } finally {
             evenAt.put(client, even + share * (nanos.getAsLong() - began));
         }
@@ -134,7 +134,7 @@ final class BackgroundCommits {
         }
         if (slow.lacks().isCompletedExceptionally()) {
             log.warn(
-                    "The commit of piece {} is tried again: {}",
+                    "The commit of backup {} is tried again: {}",
                     slow.piece(),
                     slow.lacks().exceptionNow().getMessage());
         } else if (!slow.lacks().resultNow().isEmpty()) {

@@ -233,7 +233,7 @@ final class FrameSender implements PriorityShipper.PeerLink {
         for (int i = missing.nextSetBit(0);
                 i >= 0 && connection.goOn();
                 i = missing.nextSetBit(i + 1)) {
-            log.warn("Piece {} was shipped to {}, which lacks it", pieces.get(i), peerName);
+            log.warn("Backup {} was shipped to {}, which lacks it", pieces.get(i), peerName);
             piece(
                     new ChunkStore.TailEntry(
                             pieces.get(i), FrameKind.PIECE, 0, next, Optional.empty()),
@@ -349,7 +349,7 @@ final class FrameSender implements PriorityShipper.PeerLink {
                 boolean ofOthers = lacks.stream().allMatch(local.pooling()::isElsewhere);
                 log.atLevel(ofOthers || book.isStuck(id) ? Level.DEBUG : Level.WARN)
                         .log(
-                                "Piece {} stays unshipped to {}: {} frames are missing there",
+                                "Backup {} stays unshipped to {}: {} frames are missing there",
                                 id,
                                 peerName,
                                 lacks.size());

@@ -364,7 +364,7 @@ public final class FrameShipper implements AutoCloseable {
             boolean news = !message.equals(lastError);
             lastError = message;
             if (news) {
-                log.warn("Shipping to {} failed, it will go on: {}", peerName, message);
+                log.warn("Shipping to {} failed, it will continue: {}", peerName, message);
             }
             backoffMillis =
                     Math.min(

@@ -24,9 +24,9 @@ final class PeerSpaceBudgets {
     static final UUID LOG = new UUID(0, 0);
 
     private static final String DISK_FULL =
-            "No space left on the other storage's disk but for complete backups of clients that have sent little. Make room there";
+            "No space left on the other storage's disk except for complete backups of clients that have sent little. Free up space there";
     private static final String INDEX_FULL =
-            "No space left in the other storage's index but for complete backups of clients that have sent little. Give its server more memory (-Xmx)";
+            "No space left in the other storage's index except for complete backups of clients that have sent little. Give its server more memory (-Xmx)";
 
     private final ClientBudgets budgets;
     private final long freshNanos;

@@ -333,7 +333,7 @@ final class PriorityShipper {
     private int number(ChunkId id) throws StoreException.Missing {
         int number = frames.find(id);
         if (number < 0) {
-            throw new StoreException.Missing("Chunk " + id + " is not whole here");
+            throw new StoreException.Missing("Chunk " + id + " is not intact here");
         }
         return number;
     }

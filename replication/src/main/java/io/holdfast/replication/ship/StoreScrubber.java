@@ -222,7 +222,7 @@ public final class StoreScrubber implements AutoCloseable {
                     mendAll();
                     knownDamage = store.damagedFrames();
                 } catch (IOException | RuntimeException e) {
-                    LOG.warn("What is damaged in the store is mended later: {}", e.toString());
+                    LOG.warn("Repair of the store is postponed: {}", e.toString());
                     soon();
                 }
             }
@@ -231,7 +231,7 @@ public final class StoreScrubber implements AutoCloseable {
                     read();
                 }
             } catch (IOException | RuntimeException e) {
-                LOG.warn("The store is read on later: {}", e.toString());
+                LOG.warn("Verification of the store is postponed: {}", e.toString());
                 rest(options.retry());
             }
             looks = mark.at().equals(LogPosition.START) ? SOON_LOOKS : 1;
@@ -329,9 +329,9 @@ public final class StoreScrubber implements AutoCloseable {
             return;
         }
         List<ChunkId> lacking = repairer.mend(frames);
-        lacking.forEach(id -> note(id, "damaged here, and not whole at the other site", left));
+        lacking.forEach(id -> note(id, "damaged at both sites", left));
         LOG.warn(
-                "{} damaged frames of the store were put back from the other site, which lacks {}",
+                "{} damaged frames of the store were repaired from the other site, which lacks {}",
                 frames.size() - lacking.size(),
                 lacking.size());
     }
@@ -368,7 +368,7 @@ public final class StoreScrubber implements AutoCloseable {
         piecesLookedAt = left.isEmpty();
         if (repairer.mended() > before) {
             LOG.warn(
-                    "{} frames that the store should have were gone; the other site gave them back",
+                    "{} frames that the store should have were missing, and were restored from the other site",
                     repairer.mended() - before);
         }
     }
@@ -377,7 +377,7 @@ public final class StoreScrubber implements AutoCloseable {
         try {
             for (ChunkId id : repairer.complete(piece)) {
                 if (!left.containsKey(id)) {
-                    note(id, "of piece " + piece, left);
+                    note(id, "of backup " + piece, left);
                 }
             }
         } catch (StoreException.Full e) {

@@ -136,7 +136,8 @@ public class RaftSiteHandler implements SiteHandler {
         return LogTail.newest(open)
                 .orElseThrow(() ->
                         new SubmitException.Unavailable(
-                                "Node " + nodeId + " has no lineage's record whole.", null));
+                                "Node " + nodeId + " has no complete copy of the cluster state.",
+                                null));
     }
 
     @Override

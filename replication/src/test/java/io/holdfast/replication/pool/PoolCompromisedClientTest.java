@@ -294,7 +294,7 @@ class PoolCompromisedClientTest {
         pool.nobodys.clear();
         assertThatThrownBy(pool.at("a")::collect)
                 .hasMessageContainingAll(
-                        "Refused to mark", "piece " + new UUID(9, 1) + " of client crit");
+                        "Refused to mark", "backup " + new UUID(9, 1) + " of client crit");
         pool.revoked.add(PieceHeader.parse(guess.header()).record().client());
         aloneCollects();
     }

@@ -150,7 +150,7 @@ class PoolFaultTest {
         assertThat(pool.at("b").leveller.sentences())
                 .singleElement()
                 .asString()
-                .contains("piece " + new UUID(9, 1) + " of client crit");
+                .contains("backup " + new UUID(9, 1) + " of client crit");
         assertThat(pool.at("a").leveller.isSound()).isFalse();
         assertThat(garbage.below()).noneMatch(this::isAnywhere);
         assertThat(piece.below())

@@ -80,7 +80,7 @@ class PoolFreeSpaceTest {
 
         assertThat(b.store.holds(thiefs)).isFalse();
         assertThat(b.store.holds(missed)).isTrue();
-        assertThat(b.leveller.sentences()).singleElement().asString().contains("has no room");
+        assertThat(b.leveller.sentences()).singleElement().asString().contains("has no space");
         assertThat(pool.at("a").leveller.isSound()).isFalse();
         TestFrames.Piece later = TestFrames.piece(3, ownedByB(3_000, 2, 100));
         pool.expired.add(pool.backUp(later));
@@ -182,7 +182,7 @@ class PoolFreeSpaceTest {
         pool.at("a").kill();
         pool.settle();
         assertThat(pool.record.state()).isEqualTo("steady");
-        assertThat(notes).singleElement().asString().contains("client crit", "stop who leaves");
+        assertThat(notes).singleElement().asString().contains("client crit", "stop that member");
     }
 
     @Test
@@ -221,7 +221,7 @@ class PoolFreeSpaceTest {
         b.reads = read::add;
         pool.pass(b);
         assertThat(read).doesNotContain(Frame.id(victims.node()));
-        assertThat(b.leveller.sentences()).singleElement().asString().contains("has no room");
+        assertThat(b.leveller.sentences()).singleElement().asString().contains("has no space");
     }
 
     @Test
@@ -235,7 +235,7 @@ class PoolFreeSpaceTest {
         assertThat(pool.at("c").leveller.notes())
                 .singleElement()
                 .asString()
-                .contains("has no room");
+                .contains("has no space");
         assertThat(pool.running())
                 .allMatch(member ->
                         member.leveller.sentences().isEmpty() && member.leveller.isSound());

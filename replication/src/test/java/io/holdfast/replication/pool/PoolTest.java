@@ -253,7 +253,7 @@ class PoolTest {
         assertThat(pool.record.state()).isEqualTo("moving");
         assertThat(pool.at("a").leveller.sentences())
                 .anyMatch(s -> s.contains("storage c of its pool does not answer"))
-                .anyMatch(s -> s.contains("of piece " + new UUID(9, 1)));
+                .anyMatch(s -> s.contains("of backup " + new UUID(9, 1)));
 
         pool.ship(piece);
         pool.restores(piece);
@@ -318,7 +318,7 @@ class PoolTest {
         assertThat(pool.at("d").leveller.sentences())
                 .singleElement()
                 .asString()
-                .contains("which the pool has not");
+                .contains("which the pool does not");
     }
 
     /** Nothing is at the other site, so no lost chunk comes back unseen. */

@@ -51,8 +51,8 @@ class BackgroundCommitsTest {
                 RpcErrors.of(
                         RpcErrors.status(
                                 ErrorDetail.Code.UNAVAILABLE,
-                                "still proving",
-                                "Ask again later",
+                                "still verifying backup",
+                                "Try again later",
                                 null));
         assertThat(
                         commits.commit(

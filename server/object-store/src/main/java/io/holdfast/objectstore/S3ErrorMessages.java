@@ -72,8 +72,7 @@ final class S3ErrorMessages {
                         case SSLException tls when isUntrusted(tls) ->
                                 "the certificate of "
                                         + server
-                                        + " is not trusted, has ended, or is for another name;"
-                                        + " --ca names an authority of your own";
+                                        + " is not trusted, has expired, or is for another name; --ca adds a private CA";
                         case SSLException _ ->
                                 "TLS with " + server + " fails; perhaps it speaks http";
                         default -> null;

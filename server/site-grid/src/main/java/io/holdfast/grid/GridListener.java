@@ -119,9 +119,8 @@ final class GridListener implements AutoCloseable {
                 if (System.nanoTime() - told >= TELL_NANOS) {
                     told = System.nanoTime();
                     LOG.warn(
-                            "Refused {} at port {} of the pool's grid: no member's host has that"
-                                    + " address. If it is a member, see docs/ports.md. This is"
-                                    + " told once a minute at most",
+                            "Refused {} at port {} of the pool's grid: no member's host has that address."
+                                    + " If it is a member, see docs/ports.md. This is logged once a minute at most",
                             socket.getInetAddress().getHostAddress(),
                             server.getLocalPort());
                 }

@@ -63,7 +63,8 @@ final class GridPeerVerifier extends X509ExtendedTrustManager {
 
     private void requireMember(PeerIdentity peer) throws CertificateException {
         if (!isMember.test(peer.id())) {
-            throw new CertificateException("Storage " + peer.id() + " is no member of this pool");
+            throw new CertificateException(
+                    "Storage " + peer.id() + " is not a member of this pool");
         }
     }
 

@@ -102,7 +102,7 @@ final class IgniteGrid implements ComputeGrid {
             } catch (IOException | RuntimeException e) {
                 if (!trouble.equals(e.toString()) && closed.getCount() > 0) {
                     LOG.warn(
-                            "The pool's grid at ports {} and {} has failed, and is started anew: {}",
+                            "The pool's grid at ports {} and {} has failed, and is started again: {}",
                             PORT,
                             PORT + 1,
                             e.getMessage());

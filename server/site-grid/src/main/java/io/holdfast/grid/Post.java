@@ -226,7 +226,7 @@ final class Post extends IgniteSpiAdapter implements CommunicationSpi<Message> {
         private SSLSocket introduce() throws IOException {
             String host = hosts.get().get(member);
             if (host == null) {
-                throw new IOException("it is no member");
+                throw new IOException("it is not a member");
             }
             ByteBuffer ids = ByteBuffer.allocate(4 * Long.BYTES);
             for (UUID id : new UUID[] {getSpiContext().localNode().id(), to}) {

@@ -26,8 +26,7 @@ public final class AgentKeys {
         byte[] bytes;
         try {
             if (Files.size(file) > MAX_BYTES) {
-                throw new IOException(
-                        "file " + file + " is no file of client keys: it is too long");
+                throw new IOException("file " + file + " is not a client key file: it is too long");
             }
             bytes = Files.readAllBytes(file);
         } catch (NoSuchFileException e) {

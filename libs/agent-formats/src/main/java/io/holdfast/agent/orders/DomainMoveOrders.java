@@ -107,7 +107,7 @@ public final class DomainMoveOrders {
                 slotFor(move, agent.chain().getFirst().getPublicKey())
                         .orElseThrow(() ->
                                 new GeneralSecurityException(
-                                        "it joined after the move, with a line from before"));
+                                        "it joined after the move, with an older join command"));
         UUID domain = WireCodec.uuid(terms.getDomain(), "dedup domain");
         PublicKey recoveryKey = DerValidator.publicKey("EC", terms.getRecoveryKey().toByteArray());
         byte[] secret;

@@ -109,7 +109,7 @@ public final class OwnerPermits {
                     new SignedBytes(permit.getSignature(), permit.getChainList())
                             .verify(PURPOSE, permit.getClients(), own);
             if (!signer.role().equals(PeerIdentity.OPERATOR) || !signer.id().startsWith(SIGNER)) {
-                throw refused(signer + " has signed its permit, who may not");
+                throw refused(signer + " has signed its permit, without permission");
             }
             Map<UUID, List<ByteString>> clients = clients(permit);
             PieceHeader piece = PieceHeader.parse(order.getFrame().toByteArray());
@@ -131,6 +131,7 @@ public final class OwnerPermits {
 
     private static RuntimeException refused(String why) {
         return RpcErrors.refused(
-                "Refused to lend a piece: " + why, "Let an administrator renew the owner's permit");
+                "Refused to lend a backup: " + why,
+                "Let an administrator renew the owner's permit");
     }
 }

@@ -71,7 +71,7 @@ public final class ReadGrants {
                                 || signer.role().equals(PeerIdentity.AGENT)
                                         && signer.id().equals(piece.record().client().toString());
                 if (!may) {
-                    throw wrong(piece, signer + " has signed it, who may not");
+                    throw wrong(piece, signer + " has signed it, without permission");
                 }
                 return Reference.of(piece.root(), open(piece, grant, own));
             } catch (GeneralSecurityException
@@ -114,7 +114,7 @@ public final class ReadGrants {
 
     private static WrongKey wrong(PieceHeader piece, String why) {
         return new WrongKey(
-                "piece "
+                "backup "
                         + piece.record().piece()
                         + " of client "
                         + piece.record().clientName()

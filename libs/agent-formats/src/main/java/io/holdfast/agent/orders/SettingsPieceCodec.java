@@ -152,7 +152,7 @@ public final class SettingsPieceCodec {
                 || !header.job().equals(job)
                 || !header.domain().equals(domain)
                 || !header.record().equals(completed(ordered, job, header.root(), tag, bytes))) {
-            throw new StoreException.Corrupt("its header says something else than was ordered");
+            throw new StoreException.Corrupt("its header does not match the request");
         }
         return header;
     }
@@ -191,7 +191,7 @@ public final class SettingsPieceCodec {
             ManifestEntry file =
                     new ManifestReader(node -> decoder.open(node, root)).root(key.open(header));
             if (file.content().size() != 1) {
-                throw new StoreException.Corrupt("The piece holds no settings");
+                throw new StoreException.Corrupt("The backup holds no settings");
             }
             SettingsDocument document =
                     document(

@@ -116,11 +116,11 @@ public record AttestedStatement(AdminStatement statement, SignedStatement wire) 
                 || !CertifiedRights.of(CertificateChains.read(signed.chain()).getFirst())
                         .may(Permission.ADMINISTER)) {
             throw new CertificateException(
-                    signer.subject() + " has signed it, who is no administrator");
+                    signer.subject() + " has signed it, who is not an administrator");
         }
         Instant said = Instant.ofEpochMilli(statement.millis());
         if (said.isAfter(judge.clock().instant().plus(AHEAD))) {
-            throw new CertificateException("it is of " + said + "; compare the clocks");
+            throw new CertificateException("it is dated " + said + "; compare the clocks");
         }
         return signer;
     }

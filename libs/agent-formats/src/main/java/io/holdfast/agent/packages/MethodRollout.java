@@ -223,7 +223,7 @@ public record MethodRollout(
                                 + " % of its clients"
                                 + current.map(v -> ", " + v + " for the others").orElse(""))
                 .or(() -> current.map(v -> v + " for all"))
-                .orElse(packages.isEmpty() ? "removed" : "no version is handed out");
+                .orElse(packages.isEmpty() ? "removed" : "no version is rolled out");
     }
 
     @Override

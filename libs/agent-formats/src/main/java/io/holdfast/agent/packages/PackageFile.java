@@ -109,7 +109,7 @@ public final class PackageFile implements AutoCloseable {
             throw e instanceof ZipException
                             || e instanceof EOFException
                             || e instanceof IllegalArgumentException
-                    ? bad("it is no package: " + e.getMessage())
+                    ? bad("it is not a package: " + e.getMessage())
                     : (IOException) e;
         }
     }
@@ -250,7 +250,7 @@ public final class PackageFile implements AutoCloseable {
                 throw bad(file.getKey() + " is the private key; keep it outside the folder");
             }
             if (!isPath(file.getKey())) {
-                throw bad(file.getKey() + " has other signs than letters, digits and _.+@=-");
+                throw bad(file.getKey() + " has characters other than letters, digits and _.+@=-");
             }
             list.append(digest).append("  ").append(file.getKey()).append('\n');
             zip.putNextEntry(

@@ -86,7 +86,7 @@ public final class PackageFolder {
         }
         if (!JoinToken.digest(unfinished).equals(sha256)) {
             Files.delete(unfinished);
-            throw new StoreException.Corrupt("The bytes that came are not package " + sha256);
+            throw new StoreException.Corrupt("The bytes received are not package " + sha256);
         }
         Files.move(unfinished, file(sha256), StandardCopyOption.ATOMIC_MOVE);
         DurableFile.syncFolder(folder);

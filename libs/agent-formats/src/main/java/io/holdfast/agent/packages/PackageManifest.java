@@ -238,7 +238,8 @@ public record PackageManifest(
 
     /** The name of a method, a vendor or a platform. @throws FormatException when it is none */
     public static String name(JsonView json) {
-        return matching(json, NAME.pattern(), "a name: up to 32 small letters, digits and '-'");
+        return matching(
+                json, NAME.pattern(), "a name: up to 32 lower-case letters, digits and '-'");
     }
 
     /** A version. @throws FormatException when it is none */

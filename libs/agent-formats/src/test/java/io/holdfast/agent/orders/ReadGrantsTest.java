@@ -79,7 +79,7 @@ class ReadGrantsTest {
                 .isEqualTo(ROOT);
         assertThatThrownBy(
                         () -> ReadGrants.key(signedBy(PKI.operator("viewer")), reader).open(PIECE))
-                .hasMessageContaining("who may restore nothing");
+                .hasMessageContaining("without restore permission");
     }
 
     @Test
@@ -99,7 +99,7 @@ class ReadGrantsTest {
                         PKI.member("agent", new UUID(7, 9).toString()))) {
             assertThatThrownBy(() -> ReadGrants.key(signedBy(signer), reader).open(PIECE))
                     .isInstanceOf(WrongKey.class)
-                    .hasMessageContaining("who may not");
+                    .hasMessageContaining("without permission");
         }
         TlsMaterial stranger = new TestPki().member("operator", "ada");
         assertThatThrownBy(() -> ReadGrants.key(signedBy(stranger), reader).open(PIECE))

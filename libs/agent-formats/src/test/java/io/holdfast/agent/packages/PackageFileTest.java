@@ -90,7 +90,7 @@ class PackageFileTest {
                     .hasMessageContaining("a wrong line");
         }
         assertThatThrownBy(() -> unpack(EXAMPLE.resolve("method.json")))
-                .hasMessageContaining("no package");
+                .hasMessageContaining("not a package");
     }
 
     @Test

@@ -23,8 +23,8 @@ public final class BucketAttachment {
     static final int PACK_BYTES = 64 << 20;
 
     static final String FETCH_ANEW =
-            "Move the store's folder away, and make it anew of its bucket: holdfast storage fetch"
-                    + " --help";
+            "Move the store's folder away, and rebuild it"
+                    + " from its bucket: holdfast storage fetch --help";
 
     private static final int MAX_BYTES = 16 << 10;
 
@@ -41,7 +41,7 @@ public final class BucketAttachment {
             return Optional.of(BucketSettings.parse(new String(bytes, UTF_8)));
         } catch (FormatException e) {
             throw new StoreException.Corrupt(
-                    "Refused %s: %s. Write it anew: holdfast storage attach --help"
+                    "Refused %s: %s. Write it again: holdfast storage attach --help"
                             .formatted(file, e.getMessage()));
         }
     }
@@ -61,7 +61,7 @@ public final class BucketAttachment {
         if (Files.exists(folder.resolve(BucketOwnership.FILE))
                 && BucketOwnership.of(folder).round() > 0) {
             throw new StoreException.Corrupt(
-                    "Refused store %s: its packs are in a bucket, and its file %s is gone. Write it anew: holdfast storage attach --help"
+                    "Refused store %s: its packs are in a bucket, and its file %s is gone. Write it again: holdfast storage attach --help"
                             .formatted(folder, FILE));
         }
         return new FolderPackBackend(folder, disk);
@@ -112,7 +112,7 @@ public final class BucketAttachment {
     private static StoreException taken(BucketSettings settings) {
         return new StoreException.ReadOnly(
                 settings.location()
-                        + " belongs to another store. Give each store a prefix of its own. To go on"
-                        + " with that store on this machine: holdfast storage fetch --help");
+                        + " belongs to another store. Give each store a prefix of its own. To"
+                        + " continue with that store on this machine: holdfast storage fetch --help");
     }
 }

@@ -120,8 +120,7 @@ public final class BucketRecovery {
             throw new StoreException.Corrupt(
                     "Refused store "
                             + folder
-                            + ": a fetch of its bucket has not come to its end. Run it again:"
-                            + " holdfast storage fetch --help");
+                            + ": a fetch of its bucket did not finish. Run it again: holdfast storage fetch --help");
         }
     }
 
@@ -267,7 +266,7 @@ public final class BucketRecovery {
             try {
                 parsed = PackLocationMap.parse(bytes, pack);
             } catch (IOException e) {
-                problems.add(item.key() + " is left out: " + e.getMessage() + ".");
+                problems.add(item.key() + " is skipped: " + e.getMessage() + ".");
                 continue;
             }
             Optional<Item> data = data(parsed.map, objects);
@@ -275,7 +274,7 @@ public final class BucketRecovery {
                 lay(parsed, data.get(), item);
                 return new Fetched(pack, data.get().bytes(), item.written(), problems);
             }
-            problems.add(item.key() + " is left out: the object with its bytes is gone.");
+            problems.add(item.key() + " is skipped: the object with its bytes is gone.");
         }
         return new Fetched(pack, 0, Instant.EPOCH, problems);
     }

@@ -312,8 +312,8 @@ public final class BucketUploader {
             if (open.contains(pack) && pack < home.packs().last()) {
                 throw new IOException(
                         home.indexName(pack)
-                                + " could not be written, and later packs wait for it: make room"
-                                + " on the disk, and start the node again");
+                                + " could not be written, and later packs wait for it:"
+                                + " free up space on the disk, and restart the node");
             }
         }
     }

@@ -295,7 +295,7 @@ final class FolderGcExecutor {
                 CatalogRecord piece = header(n).record();
                 lacking.putIfAbsent(
                         piece.client(),
-                        "Refused to mark: chunk %s is missing or damaged, and piece %s of client %s needs it. Put it back: holdfast verify --heal; or end the piece: holdfast expire --help"
+                        "Refused to mark: chunk %s is missing or damaged, and backup %s of client %s needs it. Repair it: holdfast verify --heal; or expire the backup: holdfast expire --help"
                                 .formatted(missing.get(), piece.piece(), piece.clientName()));
             }
         }
@@ -601,7 +601,7 @@ final class FolderGcExecutor {
 
     private synchronized void beginWork() {
         if (working) {
-            throw new IllegalStateException("A mark or sweep of this store is under way");
+            throw new IllegalStateException("A mark or sweep of this store is in progress");
         }
         working = true;
     }

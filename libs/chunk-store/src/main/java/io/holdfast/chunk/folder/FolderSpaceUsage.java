@@ -32,24 +32,20 @@ final class FolderSpaceUsage {
         BUCKET(Outcome.STAYS, "settings and maps: they say where in the bucket the packs are"),
         PACK_LOST(Outcome.STAYS, "indexes without their pack: they say that it was lost"),
         STORE(Outcome.STAYS, "files STORE and LOCK: which store this is, and that it is open"),
-        RECORD(
-                Outcome.STAYS,
-                "copies of the cluster's record: a recovery from this store needs them"),
-        WRITTEN(Outcome.STAYS, "just written: no piece refers to it before it is durable"),
+        RECORD(Outcome.STAYS, "copies of the cluster state: a recovery from this store needs them"),
+        WRITTEN(Outcome.STAYS, "just written: no backup refers to it before it is durable"),
         UNREADABLE(Outcome.STAYS, "damaged: no frame can be read there, nor which it was"),
         TEMPORARY(
                 Outcome.STAYS,
                 "temporary: being written, or left when a process died, until the store is opened again"),
         FOREIGN(Outcome.STAYS, "not of the store: the collector leaves it alone"),
-        LITTLE(Outcome.DELETED, "deleted; its bytes go when they are a fifth of their pack"),
+        LITTLE(Outcome.DELETED, "deleted; space is freed once a fifth of its pack is unused"),
         CUT_SHORT(
                 Outcome.DELETED,
-                "deleted by a sweep at work or cut short; its bytes go when more of their pack does"),
+                "deleted by a running or interrupted sweep; space is freed once more of its pack is unused"),
         DAMAGED_PACK(
-                Outcome.DELETED,
-                "deleted; its bytes stay because a frame of its pack is damaged, for whoever looks"
-                        + " into that"),
-        HOLE(Outcome.DELETED, "deleted, and a hole of its pack: it takes no room on the disk");
+                Outcome.DELETED, "deleted, but kept for inspection because its pack is damaged"),
+        HOLE(Outcome.DELETED, "deleted; takes no space on the disk");
 
         private final Outcome outcome;
         private final String reason;

@@ -134,7 +134,7 @@ public final class StoreReader implements Closeable {
                     int number = index.held(child.id());
                     if (number < 0) {
                         throw new StoreException.Missing(
-                                "Chunk " + child.id() + " is not whole in store " + folder);
+                                "Chunk " + child.id() + " is not intact in store " + folder);
                     }
                     if (!seen.add(number)) {
                         continue;

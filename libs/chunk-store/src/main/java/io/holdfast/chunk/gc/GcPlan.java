@@ -152,7 +152,7 @@ public record GcPlan(
             before.or(reached);
             if (root.stays()) {
                 needed.or(reached);
-                totals.add(Outcome.STAYS, "a piece refers to it: " + root.reason(), own);
+                totals.add(Outcome.STAYS, "a backup refers to it: " + root.reason(), own);
             }
             lines.add(
                     new PieceLine(
@@ -170,13 +170,13 @@ public record GcPlan(
                 fossils.deleted(),
                 totals,
                 Outcome.DELETED,
-                "waits for its pack to be written anew");
+                "waits for its pack to be written again");
         take(
                 left,
                 damaged,
                 totals,
                 Outcome.STAYS,
-                "damaged; whether somebody needs it is for the repair to say");
+                "damaged; a repair will show whether it is needed");
         take(left, fossils.pinned(), totals, Outcome.STAYS, "a session at work pins it");
         left.stream().forEach(unneeded);
         for (Map.Entry<Long, BitSet> run : fossils.fossils().entrySet()) {
@@ -194,11 +194,10 @@ public record GcPlan(
                 expired,
                 totals,
                 Outcome.WAITS,
-                "its pieces have expired; no mark has found it yet");
+                "its backups have expired; no mark has found it yet");
         totals.add(
                 Outcome.WAITS,
-                "no piece refers to it, from a job at work or ended early; no mark has found it"
-                        + " yet",
+                "no backup refers to it (from a running or interrupted job); not marked yet",
                 left);
         return new GcPlan(totals.frames, totals.allBytes, totals.groups(), lines, Optional.empty());
     }

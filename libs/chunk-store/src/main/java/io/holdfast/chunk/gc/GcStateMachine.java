@@ -124,7 +124,7 @@ public final class GcStateMachine {
 
     private static GcDecision mark(GcState state, GcEvent.Order order, Rules rules) {
         List<String> reasons = new ArrayList<>(refusals(state, order, rules));
-        state.walk().ifPresent(walk -> reasons.add("mark " + walk.number() + " is under way"));
+        state.walk().ifPresent(walk -> reasons.add("mark " + walk.number() + " is in progress"));
         if (state.runs().size() >= GcState.MAX_RUNS) {
             reasons.add(
                     state.runs().size()
@@ -192,7 +192,7 @@ public final class GcStateMachine {
                 .filter(w -> w.number() == number)
                 .orElseThrow(() ->
                         new IllegalStateException(
-                                "no mark " + number + " is under way, but " + state.walk()));
+                                "no mark " + number + " is in progress, but " + state.walk()));
     }
 
     // ---- sweeping
@@ -228,7 +228,7 @@ public final class GcStateMachine {
                     fossils
                             + " are of epoch "
                             + run.epoch()
-                            + "; a mark of this epoch counts anew");
+                            + "; a mark of this epoch counts again");
         }
         if (run.confirmedBy().isPresent() || !rules.secondMark()) {
             return Optional.empty();
@@ -246,7 +246,10 @@ public final class GcStateMachine {
     private static List<String> freezes(GcState state, GcEvent.Standing standing, Rules rules) {
         List<String> reasons = new ArrayList<>();
         if (rules.freezeUnsettled() && !standing.settled()) {
-            reasons.add("the site is " + standing.role() + " and not settled in this epoch");
+            reasons.add(
+                    "the site is "
+                            + standing.role()
+                            + " and has not settled since the last failover");
         }
         if (rules.freezeOutOfSync()
                 && standing.outOfSyncMillis() > state.config().grace().toMillis()) {
@@ -257,7 +260,7 @@ public final class GcStateMachine {
                             + state.config().grace());
         }
         if (rules.freezeForced() && standing.forced()) {
-            reasons.add("the epoch was forced and the other site is not reconciled");
+            reasons.add("the failover was forced and the other site is not reconciled");
         }
         if (rules.freezePins() && !standing.pins().isEmpty()) {
             reasons.add("pinned by " + String.join(", ", standing.pins()));
@@ -285,7 +288,7 @@ public final class GcStateMachine {
             reasons.add(
                     "clocks disagree by "
                             + order.skewMillis() / 1000
-                            + " s; set them, then order again");
+                            + " s; set them, then try again");
         }
         return reasons;
     }

@@ -177,7 +177,7 @@ public record RetentionPlan(List<Verdict> verdicts) {
                     "from the leader's future");
         }
         if (retention.forever()) {
-            return keep(piece, "the policy keeps for ever");
+            return keep(piece, "the policy keeps forever");
         }
         if (retention.keepFor().isPresent()) {
             String kept = "kept for " + Retention.of(retention.keepFor().get());

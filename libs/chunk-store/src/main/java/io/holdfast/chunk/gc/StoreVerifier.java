@@ -133,9 +133,9 @@ public final class StoreVerifier implements AutoCloseable {
 
     /** What an operator is told of a store with this {@link CollectableStore#failure}. */
     public static String failed(String why) {
-        return "takes nothing more, as writing has failed ("
+        return "accepts no more data, as writing has failed ("
                 + why
-                + "). See to its disk, then start its server again";
+                + "). Check its disk, then start its server again";
     }
 
     /** Ends a run early; its message says why. */
@@ -232,7 +232,7 @@ public final class StoreVerifier implements AutoCloseable {
                 throw new Stopped(
                         "more than "
                                 + MAX_HURT
-                                + " chunks are damaged or gone: see to its disk first");
+                                + " chunks are damaged or missing: check its disk first");
             }
         }
 

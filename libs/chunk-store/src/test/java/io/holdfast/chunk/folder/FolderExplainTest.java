@@ -177,7 +177,7 @@ class FolderExplainTest {
         assertThat(after.bytes(Outcome.GOES)).isZero();
         assertThat(after.bytes(Outcome.DELETED)).isEqualTo(records(going));
         // Only the pack that both pieces share may have too little garbage for a hole.
-        assertThat(bytes(after, Outcome.DELETED, "a hole of its pack"))
+        assertThat(bytes(after, Outcome.DELETED, "takes no space on the disk"))
                 .isGreaterThan(records(going) - SMALL.packBytes() / 5);
         assertThat(after.pieces()).hasSize(1);
         store.abandon();
@@ -195,7 +195,7 @@ class FolderExplainTest {
         markTwice();
         sweep();
         GcPlan plan = explain();
-        assertThat(bytes(plan, Outcome.DELETED, "a fifth of their pack")).isEqualTo(records(going));
+        assertThat(bytes(plan, Outcome.DELETED, "a fifth of its pack")).isEqualTo(records(going));
         assertThat(bytes(plan, Outcome.STAYS, "kept for P30D"))
                 .isEqualTo(records(staying) + records(large));
     }
@@ -216,10 +216,10 @@ class FolderExplainTest {
         assertThat(before.bytes(Outcome.GOES)).isEqualTo(records(going) - damaged);
         sweep();
         GcPlan after = explain();
-        assertThat(bytes(after, Outcome.DELETED, "a frame of its pack is damaged"))
+        assertThat(bytes(after, Outcome.DELETED, "pack is damaged"))
                 .isEqualTo(records(going) - damaged)
                 .isGreaterThan(bytesOf(".pack") / 5);
-        assertThat(bytes(after, Outcome.DELETED, "a hole of its pack")).isZero();
+        assertThat(bytes(after, Outcome.DELETED, "takes no space on the disk")).isZero();
     }
 
     /** A record whose header cannot be read is of no frame, and was not deleted. */

@@ -251,7 +251,7 @@ final class NodeConfigReader {
                 section.value(
                         "host",
                         true,
-                        "one IP address or host name that this node binds and is dialled at",
+                        "one IP address or host name that this node binds and is reached at",
                         t -> isHost(t) ? Optional.of(t) : Optional.empty());
         Map<String, Integer> ports = new LinkedHashMap<>();
         ports.put("rest", section.number("rest", 1, 65535, 8443));

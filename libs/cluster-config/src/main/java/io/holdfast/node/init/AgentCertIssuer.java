@@ -70,7 +70,7 @@ public final class AgentCertIssuer {
                         .orElseThrow(() ->
                                 refused(
                                         client,
-                                        "the record has no key of its agent at site "
+                                        "the cluster state has no key of its agent at site "
                                                 + site.word()));
         String subject =
                 new PeerIdentity(authority.cluster(), PeerIdentity.AGENT, client.id().toString())
@@ -94,7 +94,7 @@ public final class AgentCertIssuer {
         return new ApiException(
                 ApiException.Kind.REFUSED,
                 "Refused a certificate for the agent of client " + client.name() + ": " + why,
-                "Enrol it anew: holdfast client enrol " + client.name());
+                "Re-enrol it: holdfast client enrol " + client.name());
     }
 
     /**

@@ -49,7 +49,7 @@ public record AgentPublicKey(Instant since, PublicKey key) {
                     field(site) + " of client " + client.name(),
                     text,
                     0,
-                    "a time and a public key; enrol the client anew: holdfast client enrol "
+                    "a time and a public key; enrol the client again: holdfast client enrol "
                             + client.name());
         }
     }

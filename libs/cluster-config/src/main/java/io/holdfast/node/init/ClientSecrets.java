@@ -77,7 +77,9 @@ public final class ClientSecrets {
                             domain, client.id(), opened.secret(), slots, opened.recoveryKey());
         } catch (WrongKey e) {
             throw new IOException(
-                    "The record has a secret of client " + client.id() + " that cannot be opened",
+                    "The cluster state has a secret of client "
+                            + client.id()
+                            + " that cannot be opened",
                     e);
         }
     }

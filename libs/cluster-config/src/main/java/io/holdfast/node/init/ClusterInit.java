@@ -217,7 +217,8 @@ public final class ClusterInit {
         try {
             return DomainEnrolmentKey.of(key.domain(), DomainSecret.open(key, passphrase));
         } catch (WrongPassphrase e) {
-            throw new IllegalStateException("The passphrase does not open what it has sealed", e);
+            throw new IllegalStateException(
+                    "The passphrase does not decrypt the keys just written", e);
         }
     }
 

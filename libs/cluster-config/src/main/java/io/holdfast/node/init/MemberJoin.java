@@ -127,7 +127,7 @@ public final class MemberJoin {
                 throw new IOException(
                         "Folder "
                                 + home
-                                + " is that of another node, or of an earlier one of this name. Move it away, and run the same line here again");
+                                + " belongs to another node, or to an earlier one of this name. Move it away, and run the same command here again");
             }
             var _ = enrolment.again(file);
         } else {

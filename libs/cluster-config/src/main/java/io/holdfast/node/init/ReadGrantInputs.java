@@ -107,7 +107,7 @@ public record ReadGrantInputs(
                     SettingsPiece.parseFrom(frames),
                     header -> {
                         if (!header.root().equals(root.id())) {
-                            throw new WrongKey("the frames: they are of another piece");
+                            throw new WrongKey("the data: it belongs to another backup");
                         }
                         return root;
                     });
@@ -120,7 +120,7 @@ public record ReadGrantInputs(
                             + " holds no settings that can be read: "
                             + LogSanitizer.of(String.valueOf(e.getMessage()), 200)
                             + ".",
-                    "Check that device, or take an earlier backup; see: holdfast pieces --client "
+                    "Check that device, or take an earlier backup; see: holdfast backups --client "
                             + piece.clientName());
         }
     }
@@ -174,8 +174,8 @@ public record ReadGrantInputs(
                     "Use the passphrase that init was given.");
         } catch (WrongKey | StoreException.Corrupt e) {
             throw failed(
-                    "Piece " + piece.piece() + " cannot be opened: " + e.getMessage() + ".",
-                    "See where else it is kept: holdfast pieces.");
+                    "Backup " + piece.piece() + " cannot be opened: " + e.getMessage() + ".",
+                    "See where else it is kept: holdfast backups.");
         }
     }
 
@@ -185,10 +185,10 @@ public record ReadGrantInputs(
                 .findFirst()
                 .orElseThrow(() ->
                         failed(
-                                "The record has no key of the dedup domain of piece "
+                                "The cluster state has no key of the dedup domain of backup "
                                         + piece.piece()
                                         + ".",
-                                "The cluster's record is not whole; see: holdfast status."));
+                                "The cluster state is incomplete; see: holdfast status."));
     }
 
     private static ApiException failed(String what, String next) {

@@ -133,7 +133,7 @@ public final class UnlockedMbr implements AutoCloseable {
             throw new IOException(
                     "The MBR "
                             + file
-                            + " and its keys do not fit together: "
+                            + " and its keys do not match: "
                             + e.getMessage()
                             + ". Name another copy of it.",
                     e);
@@ -178,7 +178,7 @@ public final class UnlockedMbr implements AutoCloseable {
             return TlsMaterial.of(credentials, clock);
         } catch (CertificateException e) {
             throw new IOException(
-                    "The MBR's issuer makes no good certificate at "
+                    "The MBR's issuer cannot issue a valid certificate at "
                             + clock.instant()
                             + ": "
                             + e.getMessage()

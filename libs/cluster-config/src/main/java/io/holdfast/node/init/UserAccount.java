@@ -189,19 +189,18 @@ public record UserAccount(UUID id, String name, Map<String, String> fields) {
         if (password.length() < AccountView.SHORTEST_PASSWORD
                 || password.length() > LONGEST_PASSWORD) {
             return Optional.of(
-                    "A password has "
+                    "A password must have "
                             + AccountView.SHORTEST_PASSWORD
                             + " to "
                             + LONGEST_PASSWORD
                             + " characters.");
         }
         if (password.matches("(?i)(p[a@]ssw[o0]rd|holdfast|qwerty(uiop)?)+\\d{0,8}!?")) {
-            return Optional.of("That password is among the first that anybody would try.");
+            return Optional.of("That password is too common.");
         }
         String rest = password.transform(Letters::lower).replace(name, "");
         return rest.chars().distinct().count() < 5
-                ? Optional.of(
-                        "That password is little more than the name, or a few letters repeated.")
+                ? Optional.of("That password is too similar to the name, or too repetitive.")
                 : Optional.empty();
     }
 

@@ -247,7 +247,7 @@ public record ApplyPlan(List<Change> changes, List<String> others) {
                                             + type
                                             + " '"
                                             + value
-                                            + "', which there is not"
+                                            + "', which does not exist"
                                             + known(there)));
                 }
             }
@@ -276,9 +276,8 @@ public record ApplyPlan(List<Change> changes, List<String> others) {
                                     entry.kind().called(entry.name())
                                             + ": address "
                                             + address
-                                            + " is that of client "
-                                            + holder
-                                            + " already"));
+                                            + " is already used by client "
+                                            + holder));
                 }
             }
         }
@@ -288,7 +287,7 @@ public record ApplyPlan(List<Change> changes, List<String> others) {
     private static String known(Set<String> names) {
         return names.isEmpty()
                 ? ""
-                : "; there is "
+                : "; available: "
                         + names.stream()
                                 .sorted()
                                 .limit(8)

@@ -72,7 +72,7 @@ public final class ClientCsvFile {
                 if (!NAME.matcher(name).matches()) {
                     wrong = "expected a name of letters, digits, '.', '_' and '-', at most 63";
                 } else if (before != null) {
-                    wrong = "client " + name + " stands in line " + before + " already";
+                    wrong = "client " + name + " is already in line " + before;
                 }
             }
             if (!wrong.isEmpty() && problems.size() < MOST_PROBLEMS) {
@@ -144,7 +144,7 @@ public final class ClientCsvFile {
                                 + " and is ignored. For the known ones, see: holdfast client add --help");
             } else if (columns.put(key, i) != null) {
                 throw new ConfigException(
-                        file, header.line(), "column '" + title + "' stands twice");
+                        file, header.line(), "column '" + title + "' appears twice");
             }
         }
         if (!columns.containsKey(NAME_COLUMN)) {

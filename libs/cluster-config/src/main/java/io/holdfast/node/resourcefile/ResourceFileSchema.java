@@ -21,7 +21,7 @@ public final class ResourceFileSchema {
         }
         Map<String, Object> schema = new LinkedHashMap<>();
         schema.put("$schema", "http://json-schema.org/draft-07/schema#");
-        schema.put("title", "The resource DB of a Holdfast cluster");
+        schema.put("title", "The configuration of a Holdfast cluster");
         schema.put("type", "object");
         schema.put("properties", sections);
         schema.put("additionalProperties", false);

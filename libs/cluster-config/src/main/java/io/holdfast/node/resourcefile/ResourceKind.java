@@ -30,72 +30,70 @@ public enum ResourceKind {
             ResourceField.optional(
                     "cron",
                     "CRON",
-                    "Minute, hour, day of month, month, day of week: '30 1 * * *' is each night at"
-                            + " half past one. With a window it only names the days, and may be left out."),
-            ResourceField.optional("zone", "ZONE", "The time zone of it. Default: UTC."),
+                    "Minute, hour, day of month, month, day of week: '30 1 * * *' is each night"
+                            + " at half past one. With a window it only names the days, and may be omitted."),
+            ResourceField.optional("zone", "ZONE", "Time zone. Default: UTC."),
             ResourceField.optional(
                     "level", "LEVEL", "full, incremental or rehearsal. Default: incremental."),
             ResourceField.optional(
                     "window",
                     "HH:MM-HH:MM",
                     "Spread the starts over these hours, as in 22:00-06:00; critical clients first. None begins after them."),
-            ResourceField.optional(
-                    "perGroup", "N", "At most so many backups at a time in each group."),
-            ResourceField.optional(
-                    "perStorage", "N", "At most so many backups at a time into each storage."),
+            ResourceField.optional("perGroup", "N", "Maximum concurrent backups per group."),
+            ResourceField.optional("perStorage", "N", "Maximum concurrent backups per storage."),
             ResourceField.optional(
                     "perNetwork",
                     "N",
-                    "At most so many backups at a time out of each network: a /24, a /64, or the domain of a host name.")),
+                    "Maximum concurrent backups per network: a /24, a /64, or the domain of a host name.")),
     /** How long data is kept. */
     POLICY(
             Resource.Type.POLICY,
             "policies",
-            "Policies: how long data stays, and at which level a backup is green.",
+            "Policies: how long backups are kept, and when they count as safe (green).",
             "gold --retention 'P35D, monthly 12' --green-at dr-data --rpo 3h --rto 1h",
             ResourceField.required(
-                    "retention", "RETENTION", "Clauses with commas between, or: forever."),
+                    "retention", "RETENTION", "Comma-separated retention rules, or: forever."),
             ResourceField.optional(
-                    "retentionDr", "RETENTION", "How long DR keeps. Default: as long as local."),
+                    "retentionDr", "RETENTION", "Retention at DR. Default: the same as at local."),
             ResourceField.optional(
                     "drMayExpireFirst",
                     ResourceField.TRUTH,
-                    "Whether DR may let a piece go that local still keeps."),
+                    "Whether DR may expire a backup that local still keeps."),
             ResourceField.optional(
                     "greenAt",
                     "LEVEL",
-                    "When a backup is green. local: it is whole at the active site. dr-log: the other"
-                            + " site has its record, too. dr-data: it can be restored there. Default: local."),
+                    "When a backup is green. local: it is complete at the active site. dr-log: the other"
+                            + " site has its metadata, too. dr-data: it can be restored there. Default: local."),
             ResourceField.optional(
                     "lock",
                     "DURATION",
-                    "How long nobody can end a piece that is made from now on: P30D. It can never be made"
-                            + " shorter, and each store keeps it by its own clock. It also keeps what a"
-                            + " stolen client sends: set a quota, too."),
+                    "How long new backups are immutable, as in P30D. It can never"
+                            + " be shortened, and each store enforces it by its own clock. It"
+                            + " also locks what a compromised client sends: set a quota, too."),
             ResourceField.optional(
                     "rpo",
                     "TIME",
-                    "No more may be lost than what changed in so long, as in 3h: clients are backed"
-                            + " up as often as that needs, beside their schedule."),
+                    "Recovery point objective, as in 3h: clients are backed up as"
+                            + " often as needed to meet it, in addition to their schedule."),
             ResourceField.optional(
                     "rto",
                     "TIME",
-                    "A client must be restored within that time, as in 1h. 'client list' says how long it"
-                            + " takes, as restores have measured it."),
+                    "Recovery time objective, as in 1h. 'client list'"
+                            + " shows the time measured in actual restores."),
             ResourceField.optional(
                     "maxShrink",
                     "PERCENT",
-                    "A backup warns, and displaces no good one, when a source of ten files or more has"
-                            + " lost more of them than that, or a dump more of its bytes. Default: 50."),
+                    "Warn, and keep earlier good backups, when a source of ten or more files loses"
+                            + " more than this percentage of them, or a dump of its bytes. Default: 50."),
             ResourceField.optional(
                     "quota",
                     "SIZE",
-                    "Each of its clients may send no more within 30 days, as in 500GB; or none. What a client has sent before, and still has, is not sent again.")),
+                    "Upload limit per client over 30 days, as in 500GB; or none. Data that a client has sent before and still has is not sent again.")),
     /** Where backups go. */
     DEVICE(
             Resource.Type.DEVICE,
             "devices",
-            "Devices: the backup storages of the local site.",
+            "Devices: the backup targets of the local site.",
             "archive --ip 10.10.11.45 --storage 10.10.11.44:6543 --location /backup",
             ResourceField.required("ip", "IP", "Address of the backup media."),
             ResourceField.required(
@@ -107,16 +105,16 @@ public enum ResourceKind {
             ResourceField.optional(
                     "storages",
                     "NODES",
-                    "Make its storage a pool of these nodes' storages, as in l1,l2,l4,d1,d2; a site of which none is named stays as it is. Chunks move by themselves."),
+                    "Make its storage a pool of these nodes' storages, as in l1,l2,l4,d1,d2; a site of which none is named is unchanged. Chunks move automatically."),
             ResourceField.optional(
                     "moveRate",
                     "SIZE",
-                    "Each member of the pool fetches no more within a second when chunks move. Default: 50MB.")),
+                    "Rebalancing rate limit per pool member, per second. Default: 50MB.")),
     /** Which backups there are. */
     CATALOG(
             Resource.Type.CATALOG,
             "catalogs",
-            "Catalogs: who keeps the list of the data pieces.",
+            "Catalogs: the databases that list the backups.",
             "se --node l2",
             ResourceField.required("address", "HOST:PORT", "Where it is served, at local."),
             ResourceField.optional(
@@ -127,9 +125,9 @@ public enum ResourceKind {
     REPLICATION(
             Resource.Type.REPLICATION,
             "replication",
-            "The Replication rows: which DR endpoint stands for which local one.",
+            "The Replication table: maps local addresses to their DR addresses.",
             "10.10.11.45 --remote 10.50.4.4",
-            ResourceField.required("remote", "HOST[:PORT]", "What stands for it at DR.")),
+            ResourceField.required("remote", "HOST[:PORT]", "Its address at DR.")),
     /** What clients have in common. */
     GROUP(
             Resource.Type.GROUP,
@@ -138,7 +136,8 @@ public enum ResourceKind {
             "sales --schedule nightly --policy gold --device storage",
             ResourceField.naming(
                     "schedule", Resource.Type.SCHEDULE, "When its clients are backed up."),
-            ResourceField.naming("policy", Resource.Type.POLICY, "How long their data stays."),
+            ResourceField.naming(
+                    "policy", Resource.Type.POLICY, "How long their backups are kept."),
             ResourceField.naming("device", Resource.Type.DEVICE, "Where their backups go.")),
     /** A system whose data is backed up. */
     CLIENT(
@@ -153,70 +152,70 @@ public enum ResourceKind {
                     "HOST:PORT",
                     "Where the agent of its DR system listens. Without: suspended in DR."),
             ResourceField.optional(
-                    "critical", ResourceField.TRUTH, "Business goes on at DR only with it."),
+                    "critical",
+                    ResourceField.TRUTH,
+                    "The business needs this client after a failover."),
             ResourceField.required(
                     "source",
                     "PATH...",
                     "What is backed up: an absolute path on the client, or METHOD://NAME as postgres://orders. May be repeated."),
             ResourceField.required("owner", "OWNER", "The data owner."),
             ResourceField.naming(
-                    "group", Resource.Type.GROUP, "Gives schedule, policy and device."),
+                    "group", Resource.Type.GROUP, "Sets its schedule, policy and device."),
             ResourceField.naming("catalog", Resource.Type.CATALOG, "Default: the cluster's.")
                     .optional(),
             ResourceField.naming(
                             "domainKey",
                             Resource.Type.DOMAIN_KEY,
-                            "Its dedup domain: data that clients of one key have in common is stored once. After a change, its next backup is sent whole. Default: "
+                            "Its dedup domain: data that clients of one key have in common is stored once. After a change, its next backup is sent in full. Default: "
                                     + ClusterInit.DOMAIN_KEY
                                     + ".")
                     .optional(),
             ResourceField.optional(
                     "exclude",
                     "PATTERN...",
-                    "Leave out what matches: *.tmp anywhere, build/ a folder, /var/cache from a source"
-                            + " on or as a whole path. The last one that fits decides; with ! it"
-                            + " takes in again, but nothing in a folder that is left out. May be"
-                            + " repeated."),
+                    "Exclude matching paths: *.tmp anywhere, build/ a folder, /var/cache"
+                            + " from a source's root or as a full path. The last match wins; !"
+                            + " includes again, except inside an excluded folder. May be repeated."),
             ResourceField.optional(
                     "oneFileSystem",
                     ResourceField.TRUTH,
-                    "Leave out file systems that are mounted below the source."),
+                    "Exclude file systems that are mounted below the source."),
             ResourceField.optional(
                     "excludeCaches",
                     ResourceField.TRUTH,
-                    "Leave out folders that are marked as caches by a CACHEDIR.TAG."),
+                    "Exclude folders that are marked as caches by a CACHEDIR.TAG."),
             ResourceField.optional(
-                    "excludeLarger", "SIZE", "Leave out files that are larger, as in 2GB."),
+                    "excludeLarger", "SIZE", "Exclude files larger than this, as in 2GB."),
             ResourceField.optional(
                     "snapshot",
                     ResourceField.TRUTH,
-                    "Back up one moment, from a snapshot; its sources must be on btrfs, or each backup fails. The two"
-                            + " programs below then run around the snapshot alone."),
+                    "Back up from a snapshot; its sources must be on btrfs, or each backup"
+                            + " fails. The two programs below then run around the snapshot alone."),
             ResourceField.optional(
                     "runBefore",
                     "PROGRAM",
-                    "Run this program in the folder data/hooks of its agent before each backup; if"
-                            + " it fails, there is none."),
+                    "Run this program in the folder data/hooks of its agent"
+                            + " before each backup; if it fails, no backup is made."),
             ResourceField.optional(
-                    "runAfter", "PROGRAM", "The same after each backup, however it has ended."),
+                    "runAfter", "PROGRAM", "The same after each backup, whatever its result."),
             ResourceField.optional(
                     "runLimit",
                     "TIME",
-                    "How long each of the two may take, and a dump may write nothing, as in 10m. Default: 1h."),
-            ResourceField.optional(
-                    "bandwidth", "SIZE", "It sends no more within a second, as in 10MB."),
+                    "Timeout for each hook, and for a dump that writes nothing, as in 10m. Default: 1h."),
+            ResourceField.optional("bandwidth", "SIZE", "Bandwidth limit per second, as in 10MB."),
             ResourceField.optional(
                     "quota",
                     "SIZE",
-                    "It may send no more within 30 days, as in 500GB; or none, whatever its policy says. Default: what its policy says."),
+                    "Upload limit over 30 days, as in 500GB; or none. Default: its policy's quota."),
             ResourceField.optional(
                     "tag",
                     "TEXT",
-                    "Of a device: its tag, which decides what a group restore gives it. If it says another one, it is neither backed up nor given anything."),
+                    "For a device: its tag, which selects its settings in a group restore. If it reports another tag, it is neither backed up nor restored."),
             ResourceField.optional(
                     "retired",
                     ResourceField.TRUTH,
-                    "Backed up no more; its pieces can be restored until they expire.")),
+                    "No longer backed up; its backups can be restored until they expire.")),
     /** Whose data it is. */
     OWNER(
             Resource.Type.OWNER,
@@ -245,19 +244,19 @@ public enum ResourceKind {
             ResourceField.required(
                     "phone", "NUMBER", "The console shows it before anybody takes over."),
             ResourceField.optional(
-                    "site", "SITE", "Where they can go and look: local or dr. Default: both.")),
+                    "site", "SITE", "The site that they can check: local or dr. Default: both.")),
 
     /** Who is told what. */
     ALERT(
             Resource.Type.ALERT,
             "alerts",
-            "Alerts: who is told when something needs somebody, and how.",
+            "Alerts: who is notified of problems, and how.",
             "ops --via mail --to ops@example.org --from backup@example.org --smtp mail.example.org:587",
             ResourceField.required(
                     "via",
-                    "WAY",
+                    "CHANNEL",
                     "mail, webhook, slack, teams or program. The URL of a webhook is its secret."),
-            ResourceField.optional("to", "ADDRESS...", "Mail: who gets it. May be repeated."),
+            ResourceField.optional("to", "ADDRESS...", "Mail: a recipient. May be repeated."),
             ResourceField.optional("from", "ADDRESS", "Mail: its sender."),
             ResourceField.optional(
                     "smtp", "HOST:PORT", "Mail: the server. Each node must reach it."),
@@ -266,7 +265,7 @@ public enum ResourceKind {
                     "TLS",
                     "Mail: starttls, implicit or none. Default: implicit at port 465, else starttls."),
             ResourceField.optional(
-                    "user", "USER", "Mail: who logs in. The password is its secret."),
+                    "user", "USER", "Mail: the login name. The password is its secret."),
             ResourceField.optional(
                     "oauthTokenUrl",
                     "URL",
@@ -283,22 +282,16 @@ public enum ResourceKind {
             ResourceField.optional(
                     "severity",
                     "SEVERITY",
-                    "The least that is told: warning or critical. Default: warning."),
-            ResourceField.optional(
-                    "owner", "OWNER", "Tell of this owner's clients, and of nothing else."),
-            ResourceField.naming(
-                            "group",
-                            Resource.Type.GROUP,
-                            "Tell of this group's clients, and of nothing else.")
+                    "Minimum severity: warning or critical. Default: warning."),
+            ResourceField.optional("owner", "OWNER", "Only report this owner's clients."),
+            ResourceField.naming("group", Resource.Type.GROUP, "Only report this group's clients.")
                     .optional(),
             ResourceField.optional(
-                    "gather",
-                    "TIME",
-                    "How long news wait for more, to go in one message. Default: 1m."),
+                    "gather", "TIME", "How long to collect events into one message. Default: 1m."),
             ResourceField.optional(
                     "ownersAt",
                     "PLACE...",
-                    "Data owners may have their own messages sent this way to a mail domain, or to URLs that begin so: https://hooks.example.org/. May be repeated."));
+                    "Data owners may have their own messages sent through this channel to a mail domain, or to URLs with this prefix: https://hooks.example.org/. May be repeated."));
 
     /** Where an agent listens unless its address says otherwise. */
     public static final int AGENT_PORT = 3456;

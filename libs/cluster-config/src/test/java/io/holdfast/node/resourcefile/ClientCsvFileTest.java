@@ -45,10 +45,10 @@ class ClientCsvFileTest {
         assertThatThrownBy(() -> parse("h", "name,source\na,/x\n../b,/x\na,/y\nc\n"))
                 .hasMessageContainingAll(
                         "h:3: expected a name",
-                        "h:4: client a stands in line 2",
+                        "h:4: client a is already in line 2",
                         "h:5: expected 2 cells");
         assertThatThrownBy(() -> parse("h", "name,source,Source\na,/x,/y"))
-                .hasMessageContaining("h:1: column 'Source' stands twice");
+                .hasMessageContaining("h:1: column 'Source' appears twice");
         assertThatThrownBy(() -> parse("h", "name,source\n\na,\"/x\" y"))
                 .hasMessageContaining("h:3: text follows a closing quote");
         assertThatThrownBy(() -> parse("h", "source\n/x")).hasMessageContaining("column 'name'");

@@ -205,9 +205,9 @@ class ResourceYamlFileTest {
                                 """,
                                 false))
                 .isInstanceOf(ConfigException.class)
-                .hasMessageContaining("f:4: groups.sales.polcy: is not a key here")
+                .hasMessageContaining("f:4: groups.sales.polcy: is an unknown key")
                 .hasMessageContaining("f:2: groups.sales.policy: is missing")
-                .hasMessageContaining("f:6: client: is not a key here; expected one of");
+                .hasMessageContaining("f:6: client: is an unknown key; expected one of");
         assertThatThrownBy(() -> plan(COMPANY.replace("policy: gold", "policy: glod"), false))
                 .hasMessageContaining("f:21: group sales: north #1 names the policy 'glod'")
                 .hasMessageContaining("there is gold, yes");
@@ -221,7 +221,7 @@ class ResourceYamlFileTest {
                         + "  db2:\n    address: 10.2.0.1:3456\n    source: /\n    owner: it\n"
                         + "    group: 'sales: north #1'\n";
         assertThatThrownBy(() -> plan(twin, false))
-                .hasMessageContaining("address 10.2.0.1:3456 is that of client db1 already");
+                .hasMessageContaining("address 10.2.0.1:3456 is already used by client db1");
     }
 
     @Test

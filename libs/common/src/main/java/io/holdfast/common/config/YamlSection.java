@@ -66,7 +66,7 @@ public final class YamlSection {
             if (values.putIfAbsent(name, tuple.getValueNode()) != null) {
                 problem(
                         lineOf(key),
-                        path + name + ": stands here twice; first in line " + lines.get(name));
+                        path + name + ": appears twice; first in line " + lines.get(name));
             } else {
                 lines.put(name, lineOf(key));
             }
@@ -310,7 +310,7 @@ public final class YamlSection {
                         lineOf(item),
                         name + ": '" + scalar.getValue() + "' is not valid; expected " + expected);
             } else if (list.contains(scalar.getValue())) {
-                problem(lineOf(item), name + ": '" + scalar.getValue() + "' stands here twice");
+                problem(lineOf(item), name + ": '" + scalar.getValue() + "' appears twice");
             } else {
                 list.add(scalar.getValue());
             }
@@ -337,7 +337,7 @@ public final class YamlSection {
     public void end() {
         for (String key : values.keySet()) {
             if (!asked.contains(key)) {
-                problem(key, "is not a key here; expected one of " + String.join(", ", asked));
+                problem(key, "is an unknown key; expected one of " + String.join(", ", asked));
             }
         }
     }

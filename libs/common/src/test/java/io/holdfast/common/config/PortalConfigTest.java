@@ -51,6 +51,6 @@ class PortalConfigTest {
                         ":1: listen: 'here'",
                         "identity: is missing",
                         ":2: nodes: is empty",
-                        ":3: port: is not a key");
+                        ":3: port: is an unknown key");
     }
 }

@@ -158,15 +158,15 @@ public final class JobMonitor {
 
     private static JobFailed noRoom() {
         return new JobFailed(
-                "There is no space left for this copy: it would fill its disk, of which a reserve is kept. Make room, or restore less");
+                "There is no space left for this copy: it would fill its disk, of which a reserve is kept. Free up space, or restore less");
     }
 
     private static JobFailed tooMuch(String most) {
         return new JobFailed(
-                "The piece holds more than "
+                "The backup holds more than "
                         + most
-                        + ", and its backup told of less: its client may be stolen. What was"
-                        + " restored stays. If you trust it, restore its folders one by one");
+                        + ", which is more than its job reported: its client may be compromised."
+                        + " What was restored stays. If you trust it, restore its folders one by one");
     }
 
     /** A file with holes takes a block of the disk for what is between two of them, however little that is. */

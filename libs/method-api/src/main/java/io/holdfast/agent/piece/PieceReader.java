@@ -75,10 +75,9 @@ public final class PieceReader implements AutoCloseable {
         PieceHeader header = PieceHeader.parse(frame);
         if (header.part()) {
             throw new JobFailed(
-                    "Piece "
+                    "Backup "
                             + header.record().piece()
-                            + " is what an interrupted backup had sent, and no backup; choose"
-                            + " another");
+                            + " was interrupted and cannot be restored; choose another");
         }
         try {
             return new PieceReader(storage, header, key.open(header), checkCancelled);

@@ -290,7 +290,7 @@ public final class PieceWriter {
                 if (all.put(other.top().name(), other.top()) != null) {
                     monitor.leaveOut(
                             other.top().name(),
-                            "left out: a backup keeps its dumps under this name. Move it away");
+                            "skipped: a backup keeps its dumps under this name. Move it away");
                 }
             }
             return folder(List.copyOf(all.values()));

@@ -26,7 +26,7 @@ public final class AdminConfigFiles {
         for (Path at = file; at != null && at.startsWith(top); at = at.getParent()) {
             if (!isOwn(at)) {
                 throw new JobFailed(
-                        "Others than root and the agent's own user may change %s, so it is not used. Correct its owner, and: chmod go-w %s"
+                        "Users other than root and the agent's own user may change %s, so it is not used. Correct its owner, and: chmod go-w %s"
                                 .formatted(at, at));
             }
         }
@@ -36,7 +36,7 @@ public final class AdminConfigFiles {
     public static void requireExecutable(Path file) throws JobFailed {
         if (!Files.isExecutable(file)) {
             throw new JobFailed(
-                    "The program %s is not executable. Do: chmod +x %s".formatted(file, file));
+                    "The program %s is not executable. Run: chmod +x %s".formatted(file, file));
         }
     }
 

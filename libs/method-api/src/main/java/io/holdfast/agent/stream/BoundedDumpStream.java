@@ -62,7 +62,7 @@ final class BoundedDumpStream extends InputStream {
             if (spare.applyAsLong(needed) < needed) {
                 ended = true;
                 throw new JobFailed(
-                        "Its dump was ended at %d MB: the agent has no memory for more chunks. If it is meant to be so large, give the agent more (-Xmx)"
+                        "Its dump was stopped at %d MB: the agent has no memory for more chunks. If it is meant to be so large, give the agent more (-Xmx)"
                                 .formatted(bytes / 1_000_000));
             }
         }

@@ -76,7 +76,7 @@ public record ExecMethod(String name, String version, Path home) implements Stre
                     .formatted(
                             location.group(1),
                             role,
-                            stored.dryRun() ? "would be given" : "has taken",
+                            stored.dryRun() ? "would be given" : "has read",
                             bytes);
         };
     }
@@ -94,7 +94,7 @@ public record ExecMethod(String name, String version, Path home) implements Stre
                 LOCATION.matcher((name.equals("exec") ? "" : name + "/") + identifier.location());
         if (!location.matches()) {
             throw RpcErrors.refused(
-                    "Refused " + identifier + ": its location is no plain name",
+                    "Refused " + identifier + ": its location is not a plain name",
                     "Write exec://NAME, exec://NAME/WHAT or rman://WHAT, of letters, digits, '_', '.' and '-'");
         }
         return location;

@@ -133,7 +133,7 @@ public final class HookRunner {
                     throw new IOException(
                             "Program "
                                     + name
-                                    + " was ended: it took more than "
+                                    + " was killed: it took more than "
                                     + limit.toSeconds()
                                     + " s");
                 }
@@ -141,7 +141,8 @@ public final class HookRunner {
             reader.join(1_000);
         } catch (InterruptedException e) {
             Thread.currentThread().interrupt();
-            throw new IOException("Program " + name + " was ended: the " + runner + " stops", e);
+            throw new IOException(
+                    "Program " + name + " was killed: the " + runner + " is stopping", e);
         } finally {
             over.set(true);
             if (process.isAlive()) {
@@ -209,7 +210,7 @@ public final class HookRunner {
         for (Path path : new Path[] {folder, program.toRealPath()}) {
             if (!AdminConfigFiles.isOwn(path)) {
                 throw new IOException(
-                        "Others than root and the "
+                        "Users other than root and the "
                                 + runner
                                 + "'s own user may change "
                                 + path

@@ -202,7 +202,7 @@ public final class RunningProgram implements AutoCloseable {
             } catch (InterruptedException e) {
                 Thread.currentThread().interrupt();
                 close();
-                throw new InterruptedIOException(name + " was ended: the agent stops");
+                throw new InterruptedIOException(name + " was killed: the agent is stopping");
             }
         }
 
@@ -216,12 +216,12 @@ public final class RunningProgram implements AutoCloseable {
         monitor.checkCancelled();
         JobThreads.rethrow(broken);
         if (closed) {
-            throw new JobFailed(name + " was ended");
+            throw new JobFailed(name + " was killed");
         }
         if (Duration.ofNanos(System.nanoTime() - since).compareTo(silence) > 0) {
             close();
             throw new JobFailed(
-                    "%s was ended: it wrote nothing for %d s. If it needs longer: holdfast client set NAME --run-limit 6h"
+                    "%s was killed: it wrote nothing for %d s. If it needs longer: holdfast client set NAME --run-limit 6h"
                             .formatted(name, silence.toSeconds()));
         }
     }
@@ -247,7 +247,7 @@ public final class RunningProgram implements AutoCloseable {
                             + (words.isEmpty() ? "" : ": " + words));
         }
         if (unread) {
-            throw new JobFailed(name + " has ended before it had read all that it was given");
+            throw new JobFailed(name + " exited before reading all its input");
         }
     }
 

@@ -72,7 +72,8 @@ public final class StoredDump {
                 if (files.size() + folders.size() == MOST_NAMES
                         || memory > MOST_MEMORY
                         || entry.name().length > MOST_NAME_BYTES) {
-                    throw new JobFailed("This is no dump: it has too many names, or too long ones");
+                    throw new JobFailed(
+                            "This is not a dump: it has too many names, or too long ones");
                 }
                 (entry.type() == ManifestEntry.Type.DIRECTORY ? folders : files)
                         .put(new String(entry.name(), StandardCharsets.UTF_8), entry);
@@ -165,7 +166,7 @@ public final class StoredDump {
                                 ? "The dump is another client's"
                                 : order.getElsewhere()
                                         ? "The dump was made on another machine than the one that loads it"
-                                        : "Its database was once loaded from a stranger's dump";
+                                        : "Its database was once loaded from an untrusted dump";
         String target = Source.place(output);
         List<String> words =
                 order.getRevoked() ? List.of("trusted", Source.THOUGH_REVOKED) : List.of("trusted");
@@ -175,7 +176,7 @@ public final class StoredDump {
                         + String.join(
                                 ",", words.stream().filter(word -> !output.has(word)).toList());
         return Optional.of(
-                "%s. If you know that no attacker has written it, say so: --target '%s'"
+                "%s. If you trust it, confirm with: --target '%s'"
                         .formatted(why, vouched.replace("'", "%27")));
     }
 
@@ -278,7 +279,7 @@ public final class StoredDump {
                 || file.offset() != 0
                 || !file.holes().isEmpty()) {
             throw new JobFailed(
-                    "This backup has no stream '" + name + "': it is no dump of this method");
+                    "This backup has no stream '" + name + "': it is not a dump of this method");
         }
         return file;
     }

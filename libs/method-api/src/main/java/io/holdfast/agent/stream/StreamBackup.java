@@ -97,7 +97,7 @@ public final class StreamBackup {
                 || !backup.input().location().equals("/")) {
             throw RpcErrors.refused(
                     "Refused input " + backup.input() + ": its order names other sources",
-                    "Correct the order");
+                    "Correct the job request");
         }
         StreamBackup several = new StreamBackup(backup, dumpings);
         return sources.size() == dumpings.size() ? several.alone() : several.withFiles(methods);
@@ -108,7 +108,7 @@ public final class StreamBackup {
             return methods.forSource(input) instanceof StreamMethod method
                     ? method.dump(input)
                     : failing(
-                            "Its method makes a piece of its own. Let it be the only source of its client");
+                            "Its method makes a backup of its own. Let it be the only source of its client");
         } catch (StatusRuntimeException refusal) {
             return failing(String.valueOf(RpcErrors.of(refusal).getMessage()));
         }

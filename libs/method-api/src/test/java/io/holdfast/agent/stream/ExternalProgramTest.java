@@ -65,7 +65,7 @@ class ExternalProgramTest {
     void aProgramThatLeavesItsInputUnreadHasFailed() throws IOException {
         assertThatThrownBy(() ->
                         shell("true").run(monitor, new ByteArrayInputStream(new byte[1 << 20])))
-                .hasMessageContaining("before it had read all");
+                .hasMessageContaining("before reading all");
         shell("true").mayStopReading().run(monitor, new ByteArrayInputStream(new byte[1 << 20]));
     }
 

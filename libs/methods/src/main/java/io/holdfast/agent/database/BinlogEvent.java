@@ -79,7 +79,7 @@ final class BinlogEvent {
 
     static JobFailed damaged() {
         return new JobFailed(
-                "A binary log of this backup is damaged; nothing was restored. Leave out --until");
+                "A binary log of this backup is damaged; nothing was restored. Omit --until");
     }
 
     /** What was read of it. */

@@ -51,7 +51,7 @@ final class BinlogNameSanitizer implements LineFilterStream.Filter {
         return new JobFailed(
                 "The binary log has a "
                         + what
-                        + " whose name could run as SQL; nothing was restored."
-                        + " Choose an earlier time, or leave out --until");
+                        + " whose name could run as SQL; nothing was"
+                        + " restored. Choose an earlier time, or omit --until");
     }
 }

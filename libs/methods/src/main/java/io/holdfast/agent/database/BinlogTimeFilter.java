@@ -75,8 +75,8 @@ final class BinlogTimeFilter {
                     throw new JobFailed(
                             "The server says in "
                                     + name
-                                    + " that it has not logged all changes; nothing was restored."
-                                    + " Choose an earlier time, or leave out --until");
+                                    + " that it has not logged all changes; nothing was"
+                                    + " restored. Choose an earlier time, or omit --until");
                 } else if (open != null) {
                     open.add(event);
                 }
@@ -143,7 +143,7 @@ final class BinlogTimeFilter {
                 prepared.put(xid, this);
             } else {
                 throw new JobFailed(
-                        "More than %d XA transactions of %s were prepared at one time; nothing was restored. Leave out --until"
+                        "More than %d XA transactions of %s were prepared at one time; nothing was restored. Omit --until"
                                 .formatted(MOST_PREPARED, database));
             }
         }
@@ -170,7 +170,7 @@ final class BinlogTimeFilter {
             if (!log.told && !gist.isEmpty()) {
                 log.told = true;
                 warnings.accept(
-                        "%s has statements that name %s and were not played; the first one: %.200s"
+                        "%s has statements that name %s and were not replayed; the first one: %.200s"
                                 .formatted(log.name, database, printable(gist)));
             }
         }

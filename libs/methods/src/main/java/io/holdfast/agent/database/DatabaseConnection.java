@@ -57,7 +57,7 @@ final class DatabaseConnection {
     static DatabaseConnection of(Path home, String kind, Identifier identifier) throws IOException {
         Optional<String> host = identifier.param("IP");
         if (host.isPresent() && identifier.param("server").isPresent()) {
-            throw new JobFailed("Both server: and IP: choose a server. Leave out one of them");
+            throw new JobFailed("Both server: and IP: choose a server. Omit one of them");
         }
         DatabaseConnection server =
                 named(home, kind, host.or(() -> identifier.param("server")).orElse(MAIN));
@@ -70,7 +70,7 @@ final class DatabaseConnection {
     static DatabaseConnection named(Path home, String kind, String name) throws IOException {
         Path folder = home.resolve("databases");
         if (!name.matches("[\\w.:\\[\\]-]{1,200}")) {
-            throw new JobFailed("'" + name + "' is no name of a server");
+            throw new JobFailed("'" + name + "' is not a server name");
         }
         Path file = folder.resolve(kind + (name.equals(MAIN) ? "" : "@" + name) + ".conf");
         if (!name.equals(MAIN) && !Files.exists(file)) {
@@ -93,7 +93,7 @@ final class DatabaseConnection {
                         Files.getPosixFilePermissions(file),
                         Set.of(PosixFilePermission.GROUP_READ, PosixFilePermission.OTHERS_READ))) {
             throw new JobFailed(
-                    "Others may read the password in " + file + ". Do: chmod 600 " + file);
+                    "Others may read the password in " + file + ". Run: chmod 600 " + file);
         }
         return server;
     }

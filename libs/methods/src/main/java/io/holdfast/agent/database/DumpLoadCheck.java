@@ -173,7 +173,7 @@ public record DumpLoadCheck(Path home) {
     private static DumpCheck.Builder bytesOnly(String why) {
         return result(
                 DumpCheck.Result.BYTES_ONLY,
-                "its bytes came back, but it was not loaded into a server. " + why);
+                "the dump was read, but it was not loaded into a server. " + why);
     }
 
     private static DumpCheck.Builder result(DumpCheck.Result result, String text) {

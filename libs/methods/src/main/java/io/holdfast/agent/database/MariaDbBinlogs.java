@@ -85,7 +85,7 @@ record MariaDbBinlogs(MariaDbInstance server, Path folder) {
     String position(byte[] head) throws IOException {
         Matcher found = IN_DUMP.matcher(new String(head, ISO_8859_1));
         if (!found.find()) {
-            throw new JobFailed("The dump does not say where it stands in the binary log");
+            throw new JobFailed("The dump does not record its binary log position");
         }
         return found.group(1) + "," + found.group(2) + "," + birth(found.group(1));
     }
@@ -104,7 +104,7 @@ record MariaDbBinlogs(MariaDbInstance server, Path folder) {
         try (InputStream in = open(name)) {
             String hex = HexFormat.of().formatHex(in.readNBytes(BIRTH_BYTES));
             if (!hex.startsWith(MAGIC)) {
-                throw new JobFailed(folder.resolve(name) + " is no binary log");
+                throw new JobFailed(folder.resolve(name) + " is not a binary log");
             }
             return hex.substring(MAGIC.length());
         }

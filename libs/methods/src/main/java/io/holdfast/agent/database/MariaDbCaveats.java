@@ -84,7 +84,7 @@ record MariaDbCaveats(MariaDbInstance server, String database, JobMonitor monito
                     : ". These views work once their definers have privileges in this database: "
                             + NameListFormat.some(views)
                             + (server.isMySql()
-                                    ? ". If mysqldump then refuses one, create it anew"
+                                    ? ". If mysqldump then refuses one, create it again"
                                     : "");
         } catch (IOException e) {
             return ". Its views were not checked: " + e.getMessage();

@@ -111,7 +111,7 @@ final class MariaDbDumpTracker implements LineFilterStream.Filter {
 
     private static JobFailed unreadableViews() {
         return new JobFailed(
-                "The views of this dump are malformed or larger than 64 MiB. Restore it as files, and load it by hand");
+                "The views of this dump are malformed or larger than 64 MiB. Restore it as files, and load it manually");
     }
 
     private static Optional<MariaDbObject> objectOf(String statement) {

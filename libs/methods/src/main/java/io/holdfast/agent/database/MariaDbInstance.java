@@ -97,7 +97,7 @@ record MariaDbInstance(DatabaseConnection server, boolean isMySql, String guest,
         String answer = sql(monitor, database, query);
         if (answer.lines().count() > MOST_ROWS) {
             throw new JobFailed(
-                    "Database %s has more than %d columns, views or events, which is more than the agent can keep in mind"
+                    "Database %s has more than %d columns, views or events, which exceeds the agent's limit"
                             .formatted(database, MOST_ROWS));
         }
         for (String line : answer.lines().toList()) {
@@ -116,7 +116,7 @@ record MariaDbInstance(DatabaseConnection server, boolean isMySql, String guest,
         String text = new String(bytes, UTF_8);
         if (!Arrays.equals(bytes, text.getBytes(UTF_8))) {
             throw new JobFailed(
-                    "The server has a name that is no UTF-8, which Holdfast cannot repeat to it: "
+                    "The server has a name that is not UTF-8, which Holdfast does not support: "
                             + LogSanitizer.of(text, 200));
         }
         return text;

@@ -67,7 +67,7 @@ record MariaDbMethod(String name, String version, Path home) implements StreamMe
         if (said.contains("references invalid table") || said.contains("as a definer")) {
             return new JobFailed(
                     said
-                            + ". No dump can be made while a view is broken: create its definer, mend it with CREATE OR REPLACE VIEW, or drop it, and back up again");
+                            + ". No dump can be made while a view is broken: create its definer, repair it with CREATE OR REPLACE VIEW, or drop it, and back up again");
         }
         if (said.matches("(?s).*(Access denied|command denied|insuffici?ent privileges).*")) {
             return new JobFailed(said + ". " + user.advice());
@@ -86,7 +86,7 @@ record MariaDbMethod(String name, String version, Path home) implements StreamMe
         String database = database(output);
         if (MariaDbInstance.OF_THE_SERVER.contains(Letters.lower(database))) {
             throw RpcErrors.refused(
-                    "Refused output " + output + ": that database is the server's own",
+                    "Refused output " + output + ": that database is a system database",
                     "Restore it under another name, and copy what you need");
         }
         Optional<Instant> until = PitrLogs.until(output);
@@ -109,7 +109,7 @@ record MariaDbMethod(String name, String version, Path home) implements StreamMe
         Optional<String> correction = DatabaseNames.correction(name, identifier.location());
         if (correction.isPresent()) {
             throw RpcErrors.refused(
-                    "Refused " + identifier + ": its location is no name of a database",
+                    "Refused " + identifier + ": its location is not a database name",
                     correction.get());
         }
         return identifier.location();

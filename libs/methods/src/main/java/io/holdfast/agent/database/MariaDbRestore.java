@@ -59,7 +59,8 @@ final class MariaDbRestore {
         String original =
                 base.note("name")
                         .filter(DatabaseNames::isMariaDb)
-                        .orElseThrow(() -> new JobFailed("This backup is no dump of this method"));
+                        .orElseThrow(
+                                () -> new JobFailed("This backup is not a dump of this method"));
         MariaDbPacketLimit.prepare(
                 server, base, base.size(MariaDbMethod.DUMP), until.isPresent(), restore);
         List<String> hidden = MariaDbVisibilityCheck.hiddenFrom(base);
@@ -248,7 +249,7 @@ final class MariaDbRestore {
         tables.removeAll(server.tables(monitor, staging));
         if (hidden.contains(MariaDbVisibilityCheck.TABLES) && !tables.isEmpty()) {
             throw new JobFailed(
-                    "Database %s stays as it is: the backup's user could not see all tables, and replacing it would remove %s. Restore under another name, or drop these first"
+                    "Database %s is unchanged: the backup's user could not see all tables, and replacing it would remove %s. Restore under another name, or drop these first"
                             .formatted(target, NameListFormat.some(tables)));
         }
         MariaDbStoredCode live = new MariaDbStoredCode(server, target, monitor);
@@ -266,14 +267,14 @@ final class MariaDbRestore {
         failures.add(read.failures());
         NameListFormat.warn(
                 monitor,
-                "Not in the backup, and so taken over from the replaced database: %s",
+                "Not in the backup, and so kept from the replaced database: %s",
                 read.definitions().stream().map(one -> one.object().toString()).toList());
         return read.definitions();
     }
 
     private String leftOut() {
         failures.described()
-                .forEach(one -> monitor.warn("Left out, because it cannot be created: " + one));
+                .forEach(one -> monitor.warn("Skipped, because it cannot be created: " + one));
         List<String> names = failures.objects().stream().map(MariaDbObject::toString).toList();
         return names.isEmpty() ? "" : ", without " + NameListFormat.some(names);
     }

@@ -196,7 +196,7 @@ final class MariaDbRowDumper extends BlockInputStream {
         // The client may take an error in the middle of a table for its end.
         if (!kind.equals(TABLE_ENDS) || !word().equals("0")) {
             throw new JobFailed(
-                    "The server has not given all rows of table " + tables.get(table).name());
+                    "The server did not return all rows of table " + tables.get(table).name());
         }
         out.append("COMMIT;\n");
         table++;
@@ -270,7 +270,7 @@ final class MariaDbRowDumper extends BlockInputStream {
     }
 
     private static JobFailed unasked() {
-        return new JobFailed("The database's client program prints what was not asked for");
+        return new JobFailed("The database's client program printed unexpected output");
     }
 
     private int take() throws IOException {

@@ -71,8 +71,8 @@ final class MariaDbSwap {
         List<String> keys = server.names(monitor, target, KEYS_OF_OTHERS);
         if (!keys.isEmpty()) {
             throw new JobFailed(
-                    ("Database %s stays as it is: replacing it would break foreign keys of other databases: %s."
-                                    + " Restore under another name; or drop these keys, restore, and add them again")
+                    ("Database %s is unchanged: replacing it would break foreign keys of other databases:"
+                                    + " %s. Restore under another name; or drop these keys, restore, and add them again")
                             .formatted(target, NameListFormat.some(keys)));
         }
     }

@@ -114,7 +114,7 @@ final class PgArchive {
     void report() {
         NameListFormat.warn(
                 stored.monitor(),
-                "Subscription %s comes back disabled. To resume it, check its slot at the publisher, then: ALTER SUBSCRIPTION ... ENABLE, and ALTER SUBSCRIPTION ... REFRESH PUBLICATION",
+                "Subscription %s is restored disabled. To resume it, check its slot at the publisher, then: ALTER SUBSCRIPTION ... ENABLE, and ALTER SUBSCRIPTION ... REFRESH PUBLICATION",
                 subscriptions);
     }
 
@@ -175,7 +175,7 @@ final class PgArchive {
 
     private static JobFailed serverFailure(String error) {
         return new JobFailed(
-                "The load was broken off, and the target is unchanged. Check the database server's log and free space, then restore again. "
+                "The load was aborted, and the target is unchanged. Check the database server's log and free space, then restore again. "
                         + error);
     }
 

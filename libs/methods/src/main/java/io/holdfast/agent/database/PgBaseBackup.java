@@ -84,11 +84,11 @@ final class PgBaseBackup {
             monitor.say("logs", "none are kept: " + settings + " names no folder of archived WAL");
         } else if (postgres.isStandby(monitor)) {
             monitor.warn(
-                    "The base backup is whole, but has no logs for --until: this server is a standby. Back up its primary, or remove 'logs' from "
+                    "The base backup is complete, but has no logs for --until: this server is a standby. Back up its primary, or remove 'logs' from "
                             + settings);
         } else if (!postgres.version().atLeast(10)) {
             monitor.warn(
-                    "The base backup is whole, but has no logs for --until: they need PostgreSQL 10. Remove 'logs' from "
+                    "The base backup is complete, but has no logs for --until: they need PostgreSQL 10. Remove 'logs' from "
                             + settings);
         } else {
             return archive;
@@ -169,7 +169,7 @@ final class PgBaseBackup {
         String last = now[1];
         long segmentBytes = Long.parseLong(now[2]);
         if (!position.matches(now[0] + "," + last.substring(0, 8) + "[0-9A-F]{16}")) {
-            throw new JobFailed("that one was of another server, or of another timeline");
+            throw new JobFailed("that one was from another server or timeline");
         }
         for (int i = 0; archive.resolve(last).toFile().length() != segmentBytes; i++) {
             if (i == ARCHIVE_POLLS) {

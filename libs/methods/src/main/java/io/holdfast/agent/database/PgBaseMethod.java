@@ -202,7 +202,7 @@ record PgBaseMethod(String version, Path home) implements StreamMethod {
         if (names.isEmpty()) {
             if (!told.isEmpty()) {
                 monitor.warn(
-                        "This backup lacks the configuration that lay outside the data folder. Restore it from a backup of its own folder, as /etc/postgresql");
+                        "This backup lacks the configuration that was outside the data folder. Restore it from a backup of its own folder, as /etc/postgresql");
             }
             return told;
         }
@@ -212,7 +212,7 @@ record PgBaseMethod(String version, Path home) implements StreamMethod {
             base.feed(PgConfig.PREFIX + name, writer(server, aside.resolve(name)));
         }
         return told
-                + ". The original's %s are in %s, and not in use: take over what you need, but not data_directory or other paths of the original"
+                + ". The original's %s are in %s, and not in use: copy what you need, but not data_directory or other paths of the original"
                         .formatted(String.join(", ", names), aside);
     }
 

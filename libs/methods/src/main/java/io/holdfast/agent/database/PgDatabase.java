@@ -98,7 +98,7 @@ record PgDatabase(PgInstance postgres, String name) {
                         MISSING_RIGHTS.replace("$createsRoles", Boolean.toString(createsRoles)));
         if (!rights.isEmpty()) {
             throw new JobFailed(
-                    "Nothing was restored: the user in %s lacks rights. Name an administrator there, or run: %s"
+                    "Nothing was restored: the user in %s lacks privileges. Name an administrator there, or run: %s"
                             .formatted(postgres.server().file(), String.join("; ", rights)));
         }
         List<String> attached = new ArrayList<>(rows(monitor, ATTACHED));

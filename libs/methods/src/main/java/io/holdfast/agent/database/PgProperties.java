@@ -119,7 +119,7 @@ final class PgProperties {
         for (String role :
                 postgres.sql(monitor, query(ROLES_LEFT_OUT, database)).lines().toList()) {
             monitor.warn(
-                    "The settings of role %s are left out: they have more than 64 KiB. To remove them: ALTER ROLE %s IN DATABASE %s RESET ALL"
+                    "The settings of role %s are skipped: they have more than 64 KiB. To remove them: ALTER ROLE %s IN DATABASE %s RESET ALL"
                             .formatted(role, role, PgInstance.quoted(database)));
         }
         // Streamed: the database's owner chooses how long its settings are.
@@ -215,12 +215,14 @@ final class PgProperties {
                             "db=" + database,
                             "ON_ERROR_STOP=" + !skipFailed)
                     .forEach(why ->
-                            stored.monitor().warn("A right or setting is not restored: " + why));
+                            stored.monitor()
+                                    .warn("A privilege or setting is not restored: " + why));
         } catch (JobFailed e) {
             throw skipFailed
                     ? e
                     : PgArchive.notCreated(
-                            "A right or setting of the database", String.valueOf(e.getMessage()));
+                            "A privilege or setting of the database",
+                            String.valueOf(e.getMessage()));
         }
     }
 }

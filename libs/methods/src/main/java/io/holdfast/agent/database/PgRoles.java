@@ -104,7 +104,7 @@ final class PgRoles {
                         .getBytes(UTF_8));
         NameListFormat.warn(
                 dump.monitor(),
-                "The server-wide settings of these roles are left out, as they have more than 64 KiB: %s",
+                "The server-wide settings of these roles are skipped, as they have more than 64 KiB: %s",
                 roles.list().stream()
                         .filter(role -> role.bool("settingsLeftOut"))
                         .map(role -> role.string("name"))
@@ -139,7 +139,7 @@ final class PgRoles {
                     .noneMatch(held -> held.string().equals(group))) {
                 // It may have been revoked on purpose.
                 warnings.add(
-                        "Role %1$s was a member of %2$s, and is none on this server. If it should be: GRANT %2$s TO %1$s"
+                        "Role %1$s was a member of %2$s, and is not on this server. If it should be: GRANT %2$s TO %1$s"
                                 .formatted(shown(name), shown(group)));
             }
         }

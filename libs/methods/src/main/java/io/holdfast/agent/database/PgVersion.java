@@ -33,7 +33,7 @@ record PgVersion(int first, int second) implements Comparable<PgVersion> {
 
     static PgVersion parse(String text) throws JobFailed {
         return find(text)
-                .orElseThrow(() -> new JobFailed("'" + text + "' is no version of PostgreSQL"));
+                .orElseThrow(() -> new JobFailed("'" + text + "' is not a version of PostgreSQL"));
     }
 
     /** Asks one of PostgreSQL's programs. */

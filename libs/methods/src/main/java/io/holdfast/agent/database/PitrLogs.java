@@ -51,7 +51,10 @@ final class PitrLogs {
         Optional<StoredDump> before = dump.before();
         Optional<String> from = before.flatMap(earlier -> earlier.note(POSITION));
         if (from.isEmpty()) {
-            dump.monitor().say("logs", "the next backup will hold every moment since this one");
+            dump.monitor()
+                    .say(
+                            "logs",
+                            "the next backup will allow point-in-time restore back to this one");
             return;
         }
         try {
@@ -61,7 +64,7 @@ final class PitrLogs {
             dump.remove(BEFORE);
             dump.monitor()
                     .warn(
-                            "The dump is whole, but no moment between it and the backup before can be restored: "
+                            "The dump is complete, but no point in time between it and the previous backup can be restored: "
                                     + e.getMessage());
         }
     }
@@ -72,7 +75,7 @@ final class PitrLogs {
             Thread.sleep(time);
         } catch (InterruptedException e) {
             Thread.currentThread().interrupt();
-            throw new InterruptedIOException("The agent stops");
+            throw new InterruptedIOException("The agent is stopping");
         }
         monitor.checkCancelled();
     }
@@ -83,7 +86,7 @@ final class PitrLogs {
             return output.param(UNTIL).map(Instant::parse);
         } catch (DateTimeParseException e) {
             throw RpcErrors.refused(
-                    "Refused output " + output + ": 'until' is no time",
+                    "Refused output " + output + ": 'until' is not a valid time",
                     "Write until:2026-12-19T14:30:00Z");
         }
     }
@@ -97,13 +100,13 @@ final class PitrLogs {
                 stored.folder(BEFORE)
                         .orElseThrow(() ->
                                 new JobFailed(
-                                        "This backup has no logs; nothing was restored. It is the first one, or its job's"
-                                                + " log says why. Leave out --until, and choose a backup with --at"));
+                                        "This backup has no logs; nothing was restored. It is the first one, or"
+                                                + " its job's log says why. Omit --until, and choose a backup with --at"));
         Instant first = taken(before);
         Instant last = taken(stored);
         if (until.get().isBefore(first) || until.get().isAfter(last)) {
             throw new JobFailed(
-                    "This backup holds the moments from %s to %s, and not %s; nothing was restored. Name the piece of %s backup"
+                    "This backup covers the time from %s to %s, and not %s; nothing was restored. Name the id of %s backup"
                             .formatted(
                                     first,
                                     last,

@@ -53,7 +53,7 @@ record PostgresMethod(String version, Path home) implements StreamMethod {
                     "Refused output "
                             + output
                             + ": PostgreSQL keeps logs of a whole server, not of one database",
-                    "Choose a backup with --at. For any moment, back up the source pgbase://main");
+                    "Choose a backup with --at. For point-in-time restores, back up the source pgbase://main");
         }
         return stored -> {
             stored.requireTrusted(UndoableRestore.RUNS_AS_CODE);
@@ -65,7 +65,7 @@ record PostgresMethod(String version, Path home) implements StreamMethod {
         String name = identifier.location();
         if (!name.matches("[^\\p{Cntrl}]+") || name.getBytes(UTF_8).length > 63) {
             throw RpcErrors.refused(
-                    "Refused " + identifier + ": its location is no name of a database",
+                    "Refused " + identifier + ": its location is not a database name",
                     "Write postgres://NAME, of at most 63 bytes");
         }
         return name;
@@ -138,7 +138,7 @@ record PostgresMethod(String version, Path home) implements StreamMethod {
                 restore.atEnd("The replaced database, now " + old.name() + ",", old::drop);
             } else if (exists) {
                 monitor.warn(
-                        "The replaced database is kept as %1$s, for what was left out. When you need it no more: DROP DATABASE %1$s"
+                        "The replaced database is kept as %1$s, for what was skipped. When you no longer need it: DROP DATABASE %1$s"
                                 .formatted(old.name()));
             }
             return told + (skipped.isEmpty() ? "" : ", without " + NameListFormat.some(skipped));

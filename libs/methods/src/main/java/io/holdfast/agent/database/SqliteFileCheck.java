@@ -43,7 +43,7 @@ final class SqliteFileCheck {
                     database
                             + " leads through a symlink to "
                             + real
-                            + ". Name that, if it is meant");
+                            + ". Use that path if it is intended");
         }
         for (String suffix : List.of("", "-wal", "-shm", JOURNAL)) {
             Path file = Path.of(database + suffix);
@@ -52,14 +52,14 @@ final class SqliteFileCheck {
                         .isRegularFile()) {
                     throw new JobFailed(
                             file
-                                    + " is a symlink, or no plain file. Name the real database, or move that away");
+                                    + " is a symlink, or not a regular file. Name the real database, or move that away");
                 }
                 // A journal that is its own database changes while it is played.
                 if (!suffix.isEmpty()
                         && (int) Files.getAttribute(file, "unix:nlink", NOFOLLOW_LINKS) > 1) {
                     throw new JobFailed(
                             file
-                                    + " has a second name, which no log of SQLite has. Put a copy in its place");
+                                    + " has a hard link, which SQLite logs never have. Replace it with a copy");
                 }
                 if (suffix.equals(JOURNAL) && namesAnotherFile(file)) {
                     throw new JobFailed(

@@ -81,7 +81,7 @@ record SqliteMethod(String version, Path home) implements StreamMethod {
                 throw new JobFailed(
                         "There is no folder "
                                 + file.getParent()
-                                + "; nothing was restored. Make it first");
+                                + "; nothing was restored. Create it first");
             }
             return load(place(file), stored);
         };
@@ -91,7 +91,7 @@ record SqliteMethod(String version, Path home) implements StreamMethod {
         Optional<String> correction = DatabaseNames.correction("sqlite", identifier.location());
         if (correction.isPresent()) {
             throw RpcErrors.refused(
-                    "Refused " + identifier + ": its location is no absolute path of a file",
+                    "Refused " + identifier + ": its location is not an absolute path of a file",
                     correction.get());
         }
         return Path.of(identifier.location());
@@ -187,7 +187,7 @@ record SqliteMethod(String version, Path home) implements StreamMethod {
                 throw new JobFailed(
                         file
                                 + log
-                                + " is left of another database, and would be played into this one. Move it away");
+                                + " is left over from another database, and would be replayed into this one. Move it away");
             }
         }
         var _ = stored.size(DATABASE);
@@ -216,8 +216,7 @@ record SqliteMethod(String version, Path home) implements StreamMethod {
             opened.text(monitor, WARY + "PRAGMA wal_checkpoint(TRUNCATE);\n");
             if (stored.foreign()) {
                 monitor.say(
-                        file,
-                        "is not checked: a check computes what its schema says, and that is not trusted here");
+                        file, "is not checked: a check would run code from its untrusted schema");
             } else {
                 check(opened, monitor);
             }

@@ -13,7 +13,7 @@ import java.util.HexFormat;
 final class UndoableRestore implements AutoCloseable {
     /** Why no server gets a stranger's dump. */
     static final String RUNS_AS_CODE =
-            "Whoever has written a dump can take over the server that loads it, with all its databases";
+            "A malicious dump can take over the server that loads it, with all its databases";
 
     /** The word in a target that restores a database without the objects that cannot be created. */
     static final String SKIP_FAILED = "skip-failed";
@@ -60,7 +60,7 @@ final class UndoableRestore implements AutoCloseable {
                         new JobFailed(
                                 "This backup does not say its "
                                         + key
-                                        + ": it is no dump of this method"));
+                                        + ": it is not a dump of this method"));
     }
 
     /** A password for a user that lives as long as one restore. */

@@ -239,7 +239,7 @@ public final class BackupJob {
             log.warn("job {}: the storage lacks chunks; pass {}", spec.job(), pass + 1);
         }
         throw new JobFailed(
-                "The storage still lacks chunks of piece "
+                "The storage still lacks chunks of backup "
                         + spec.record().piece()
                         + " after "
                         + MAX_PASSES
@@ -278,7 +278,7 @@ public final class BackupJob {
             Path real = SymlinkPolicy.realSource(named, new FileScanner(spec.rules()));
             if (!real.equals(named)
                     && (Files.isSymbolicLink(named) || !named.normalize().equals(named))) {
-                monitor.info(spec.source(), "stands for " + real + ", which is backed up");
+                monitor.info(spec.source(), "resolves to " + real + ", which is backed up");
             }
             return real;
         } catch (NoSuchFileException e) {
@@ -291,8 +291,8 @@ public final class BackupJob {
             throw new JobFailed(
                     "Source "
                             + PathBytes.text(spec.source())
-                            + " may not be read by this agent; nothing was backed up. Run the agent"
-                            + " as a user who may");
+                            + " may not be read by this agent; nothing was backed"
+                            + " up. Run the agent as a user with read access");
         }
     }
 }

@@ -40,12 +40,12 @@ final class ChunkStoreExclusion {
         if (store.isEmpty() || (isSource && !receives)) {
             return sorted;
         }
-        String own = "left out: this is the chunk store that receives the backup";
+        String own = "skipped: this is the chunk store that receives the backup";
         if (!receives) {
             pass.monitor()
                     .warning(
                             path,
-                            "left out: this is a Holdfast chunk store. Exclude it; or, if it is another cluster's, name it as a source");
+                            "skipped: this is a Holdfast chunk store. Exclude it; or, if it is another cluster's, name it as a source");
         } else if (isSource) {
             pass.monitor().warning(path, own + ". Correct the client's sources");
         } else {

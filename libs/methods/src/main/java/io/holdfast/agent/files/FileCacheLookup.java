@@ -62,7 +62,7 @@ final class FileCacheLookup implements AutoCloseable {
             if (held.contains(cache.piece())) {
                 used.add(cache);
             } else {
-                log.info("piece {} of a file cache is not at this storage", cache.piece());
+                log.info("backup {} of a file cache is not at this storage", cache.piece());
                 cache.close();
             }
         }

@@ -154,7 +154,7 @@ final class FileContentReader {
                 return Optional.empty();
             } catch (IOException e) {
                 monitor.checkCancelled();
-                monitor.leaveOut(relative, "cannot be read, left out: " + FileScanner.reason(e));
+                monitor.leaveOut(relative, "cannot be read, skipped: " + FileScanner.reason(e));
                 return Optional.empty();
             }
         }

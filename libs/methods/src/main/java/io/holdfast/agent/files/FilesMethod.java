@@ -152,7 +152,7 @@ public final class FilesMethod implements Method {
                             + target
                             + " is not the location of its output "
                             + output,
-                    "Correct the order");
+                    "Correct the job request");
         }
         if (!target.startsWith("/") || target.indexOf('\0') >= 0) {
             throw RpcErrors.refused(
@@ -282,7 +282,7 @@ public final class FilesMethod implements Method {
                     .setMessage(
                             result.errors()
                                     + (result.errors() == 1 ? " path was" : " paths were")
-                                    + " not restored, or not whole; the job's log names each. "
+                                    + " not restored, or only in part; the job's log names each. "
                                     + result.files()
                                     + " files are restored. No file was replaced by an incomplete one. Remove the cause and restore those paths again, or take them from another backup");
         }

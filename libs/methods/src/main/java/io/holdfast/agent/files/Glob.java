@@ -74,7 +74,7 @@ final class Glob {
     }
 
     private int escaped() {
-        return sign("nothing stands after the backslash");
+        return sign("nothing follows the backslash");
     }
 
     private int sign(String missing) {

@@ -65,7 +65,8 @@ final class HardLinkRestorer {
                 TreePath firstName = firstNames.of(link.inode());
                 if (firstName == null || state.isLost(link.inode())) {
                     monitor.error(
-                            link.path(), "not restored: the file it is a hard link to is not");
+                            link.path(),
+                            "not restored: the target of this hard link was not restored");
                     continue;
                 }
                 byte[] first = firstName.bytes();

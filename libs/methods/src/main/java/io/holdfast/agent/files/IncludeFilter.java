@@ -121,7 +121,7 @@ final class IncludeFilter {
     }
 
     void tellWhatWasNotFound(JobMonitor monitor) {
-        notFound().forEach(path -> monitor.error(path, "is not in the piece"));
+        notFound().forEach(path -> monitor.error(path, "is not in the backup"));
     }
 
     static boolean isAtOrBelow(byte[] path, byte[] above) {

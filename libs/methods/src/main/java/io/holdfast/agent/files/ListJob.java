@@ -56,7 +56,7 @@ public final class ListJob {
 
         /** Of a path as it was asked for. */
         public NotFound(String path) {
-            super("The piece holds no path '" + path + "'; list its root to see what it holds");
+            super("The backup holds no path '" + path + "'; list its root to see what it holds");
         }
     }
 

@@ -66,7 +66,7 @@ final class OwnerMapper {
         }
         if (fullTold.compareAndSet(false, true)) {
             monitor.warn(
-                    "the piece names more than "
+                    "the backup names more than "
                             + MOST_NAMES
                             + " users and groups: the others keep the numbers of the backup."
                             + " Restore folder by folder");

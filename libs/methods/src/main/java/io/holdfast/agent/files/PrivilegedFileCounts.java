@@ -35,12 +35,12 @@ public record PrivilegedFileCounts(long programs, long devices) {
         if (equals(NONE)) {
             return "";
         }
-        return "The piece is another machine's, or a revoked client's, and brings "
+        return "The backup is from another machine or a revoked client, and contains "
                 + programs
                 + (programs == 1 ? " file" : " files")
                 + " with set-uid, set-gid or capabilities, and "
                 + devices
                 + (devices == 1 ? " device" : " devices")
-                + ": keep users out of the target unless you trust the piece";
+                + ": keep users out of the target unless you trust it";
     }
 }

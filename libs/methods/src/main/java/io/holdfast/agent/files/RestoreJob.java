@@ -164,7 +164,7 @@ public final class RestoreJob {
                 throw new JobFailed(
                         "Header "
                                 + spec.pieceHeader()
-                                + " is that of piece "
+                                + " is that of backup "
                                 + found
                                 + ", not of "
                                 + spec.piece()
@@ -210,11 +210,10 @@ public final class RestoreJob {
         String why =
                 switch (e.errno()) {
                     case Posix.ENOTDIR, Posix.ELOOP ->
-                            " cannot be made: something on its path is not a folder; nothing"
-                                    + " was restored";
+                            " cannot be created: something on its path is not a folder; nothing was restored";
                     case Posix.EACCES ->
-                            " may not be written by this agent; nothing was restored. Run the"
-                                    + " agent as a user who may";
+                            " may not be written by this agent; nothing was"
+                                    + " restored. Run the agent as a user with write access";
                     default -> " cannot be used: " + e.getMessage() + "; nothing was restored";
                 };
         return new JobFailed("Target " + PathBytes.text(spec.target()) + why);

@@ -164,16 +164,16 @@ public final class RestorePreview {
                         if (at.depth() > RestoreJob.MAX_DEPTH
                                 || kilobytes >= RestoreJob.MAX_WAITING) {
                             throw new JobFailed(
-                                    "The piece has too many folders in "
+                                    "The backup has too many folders in "
                                             + PathBytes.text(folder.at().bytes())
-                                            + " to look at; name a path with --include");
+                                            + " to check; name a path with --include");
                         }
                         waiting.push(new Folder(at, entry, folder.exists() && folder(at, there)));
                         kilobytes += RestoreJob.kilobytes(entry);
                     }
                 }
             } catch (Posix.Failure e) {
-                monitor.error(folder.at().bytes(), "cannot be looked at: " + e.getMessage());
+                monitor.error(folder.at().bytes(), "cannot be checked: " + e.getMessage());
             } catch (UncheckedIOException e) {
                 damaged(folder, java.util.Objects.requireNonNull(e.getCause()));
             } catch (IOException e) {
@@ -195,7 +195,7 @@ public final class RestorePreview {
         if (found != null && found.type() != ManifestEntry.Type.DIRECTORY) {
             monitor.error(
                     at.bytes(),
-                    "would not be restored, nor what is in it: something else stands there");
+                    "would not be restored, nor its contents: something else is in the way");
             return false;
         }
         return found != null;
@@ -223,7 +223,7 @@ public final class RestorePreview {
         if (found == null) {
             created++;
         } else if (found.type() == ManifestEntry.Type.DIRECTORY) {
-            monitor.error(at.bytes(), "would not be restored: a folder stands there");
+            monitor.error(at.bytes(), "would not be restored: a folder is in the way");
             return;
         } else {
             replaced++;

@@ -23,7 +23,7 @@ record RestoreRoot(ManifestEntry top, IncludeFilter include) {
         if (root.type() == ManifestEntry.Type.SYMLINK) {
             // In the place of the source, it would choose what the next backup reads.
             throw new JobFailed(
-                    "The piece is one symlink, which no backup makes: its client may be stolen. Nothing was restored");
+                    "The backup is one symlink, which no valid backup is: its client may be compromised. Nothing was restored");
         }
         if (spec.from().isEmpty()) {
             return new RestoreRoot(
@@ -106,7 +106,7 @@ record RestoreRoot(ManifestEntry top, IncludeFilter include) {
         String named = piece.clientName() + ":" + source + (source.endsWith("/") ? "" : "/") + path;
         return new JobFailed(
                 path
-                        + " is not in the piece; nothing was restored. See what is, with: holdfast ls "
+                        + " is not in the backup; nothing was restored. See what is, with: holdfast ls "
                         + piece.piece()
                         + ", and which backups have it: holdfast versions '"
                         + named.replace("'", "'\\''")

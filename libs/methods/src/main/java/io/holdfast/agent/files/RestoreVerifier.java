@@ -37,7 +37,7 @@ import java.util.function.Consumer;
  * file's content, cut and sealed anew. One thread; nothing is changed.
  */
 public final class RestoreVerifier {
-    private static final String OTHER_CONTENT = "has other content than the piece";
+    private static final String OTHER_CONTENT = "differs from the backup";
 
     /** What a {@link Part} takes in memory beside its path, and what all of them may. */
     private static final int PART_BYTES = 256;
@@ -193,7 +193,7 @@ public final class RestoreVerifier {
                     if (at.found != at.expected) {
                         problem(
                                 at.path,
-                                "holds " + at.found + " entries, the piece " + at.expected);
+                                "holds " + at.found + " entries, the backup " + at.expected);
                     }
                     continue;
                 }
@@ -254,7 +254,7 @@ public final class RestoreVerifier {
             }
             if (entry.type() == ManifestEntry.Type.SYMLINK
                     && !Arrays.equals(Posix.readlinkat(at, name), entry.linkTarget())) {
-                problem(path, "leads elsewhere");
+                problem(path, "has a different link target");
             }
             if (entry.type() != ManifestEntry.Type.FILE
                     || entry.hardlink() != 0 && wasCompared(entry.hardlink())) {

@@ -64,7 +64,7 @@ public final class SnapshotMethod implements Method {
     public Transfer target(Restore restore) {
         throw RpcErrors.refused(
                 "Refused output " + restore.output() + ": nothing is restored into a snapshot",
-                "Leave out 'snap'");
+                "Omit 'snap'");
     }
 
     /** One backup. */

@@ -107,7 +107,7 @@ final class SnapshotViewBuilder {
         }
         for (Map.Entry<Long, byte[]> home : homes.entrySet()) {
             if (!view.holds(home.getKey())) {
-                throw refused(home.getValue(), "it was moved, or is no folder of a subvolume");
+                throw refused(home.getValue(), "it was moved, or is not a folder of a subvolume");
             }
         }
         monitor.info(
@@ -222,7 +222,7 @@ final class SnapshotViewBuilder {
         throw new IOException(
                 "only a part of its subvolume is mounted at "
                         + mount
-                        + ". Name its path in a mount of the whole");
+                        + ". Name its path in a mount of the whole subvolume");
     }
 
     private int snapshotOf(int subvolume, FileScanner.Stat top, Path mount) throws IOException {

@@ -17,7 +17,7 @@ import java.util.Optional;
 record SourceAncestorPaths(List<byte[]> root, List<byte[]> several) {
     /** Why a link is refused where {@link #barsLink} holds. */
     static final String REDIRECTS =
-            "a link in the place of a source, which no backup makes: its client may be stolen";
+            "a link in the place of a source, which no valid backup contains: its client may be compromised";
 
     static SourceAncestorPaths of(CatalogRecord piece, RestoreJob.Spec spec) {
         return new SourceAncestorPaths(
@@ -41,7 +41,7 @@ record SourceAncestorPaths(List<byte[]> root, List<byte[]> several) {
     /** Why something that is no folder may not stand at a path; empty when it may. */
     Optional<String> refusal(byte[] path, ManifestEntry entry) {
         if (leadsTo(root, path)) {
-            return Optional.of("it would stand in the place of the folder that it is in");
+            return Optional.of("it would replace its own parent folder");
         }
         return Optional.of(REDIRECTS)
                 .filter(_ -> entry.type() == ManifestEntry.Type.SYMLINK && barsLink(path));

@@ -78,7 +78,7 @@ final class SymlinkPolicy {
                     throw new JobFailed(
                             "Source "
                                     + named
-                                    + " leads through symlinks without end; nothing was backed up");
+                                    + " leads through a symlink loop; nothing was backed up");
                 }
                 if (!guarded || !isOurs(entry)) {
                     doubts.add(new UntrustedLink(next, entry, walk.stat()));
@@ -98,8 +98,8 @@ final class SymlinkPolicy {
                                 + named
                                 + " leads through the symlink "
                                 + doubt.link()
-                                + ", which a user can change, to what is not that user's; nothing was backed up."
-                                + " If that is meant, name the real folder as the client's source");
+                                + ", which a user can change, to files that this user does not own; nothing was"
+                                + " backed up. If that is intended, name the real folder as the client's source");
             }
         }
         return at;

@@ -75,7 +75,7 @@ final class TargetFolders extends FolderHandles {
                                         + (guarded
                                                 ? ""
                                                 : ", in a place that other users can change")
-                                        + "; nothing was restored. Name the folder that is meant");
+                                        + "; nothing was restored. Name the real folder");
                     }
                     route.follow(walk.follow(name));
                 } else {

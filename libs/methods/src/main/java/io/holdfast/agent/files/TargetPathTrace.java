@@ -29,8 +29,8 @@ final class TargetPathTrace {
         if (route.linked) {
             throw new JobFailed(
                     route.detour()
-                            + "; nothing was restored. The piece is another machine's, or a revoked client's,"
-                            + " and such a one may have brought that link. If this place is meant, name it as the target");
+                            + "; nothing was restored. The backup is from another machine or a revoked client,"
+                            + " which may have planted that link. If this place is intended, name it as the target");
         }
     }
 

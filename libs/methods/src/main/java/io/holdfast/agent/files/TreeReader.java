@@ -194,13 +194,13 @@ final class TreeReader implements PieceWriter.Source {
         if (fileCount.sum() == 0 && excludedCount.sum() > 0) {
             monitor.warning(
                     TOP,
-                    "this backup holds no file: all that is there is left out, as the client's"
-                            + " record says. Correct its excludes");
+                    "this backup contains no files: everything is excluded"
+                            + " by the client's settings. Correct its excludes");
         } else if (excludedCount.sum() > 0) {
             monitor.info(
                     TOP,
                     excludedCount.sum()
-                            + " files and folders were left out, as the client's record says");
+                            + " files and folders were excluded by the client's settings");
         }
     }
 
@@ -247,7 +247,7 @@ final class TreeReader implements PieceWriter.Source {
         if (more > 0) {
             if (!memory.hasRoom(folder)) {
                 monitor.leaveOut(
-                        PathBytes.join(folder.path(), entry.name()), "left out: " + NO_MEMORY);
+                        PathBytes.join(folder.path(), entry.name()), "skipped: " + NO_MEMORY);
                 return false;
             }
             memory.add(folder, more);
@@ -332,14 +332,14 @@ final class TreeReader implements PieceWriter.Source {
             if (sources.wants(path) && mounts.look(path, mounted, found.isEmpty())) {
                 monitor.warning(
                         path,
-                        "a disk was mounted here at the last backup, and none is now: what is on"
-                                + " it is not in this backup");
+                        "a disk was mounted here at the last backup, and"
+                                + " none is now: its files are not in this backup");
             }
             if (folder.parent != null
                     && !sources.leadsTo(path)
                     && found.stream().anyMatch(FileScanner::isCacheTag)
                     && scanner.isCache(open(path))) {
-                monitor.info(path, "is marked as a cache by its CACHEDIR.TAG, and left out");
+                monitor.info(path, "is marked as a cache by its CACHEDIR.TAG, and skipped");
                 excludedCount.add(found.size() - 1L);
                 found = found.stream().filter(FileScanner::isCacheTag).toList();
             }
@@ -381,7 +381,7 @@ final class TreeReader implements PieceWriter.Source {
                                 && folder.bytes > mostEntryBytes / 4) {
                     monitor.leaveOut(
                             path,
-                            "%d of the %d files and folders in it are left out: %s"
+                            "%d of the %d files and folders in it are skipped: %s"
                                     .formatted(found.size() - done, found.size(), NO_MEMORY));
                     break;
                 }
@@ -416,8 +416,8 @@ final class TreeReader implements PieceWriter.Source {
             if (PartialFileCleanup.isOne(name)) {
                 monitor.warning(
                         relative,
-                        "left out: a restore into this folder was interrupted, or still goes on, and"
-                                + " what is around it may not be whole");
+                        "skipped: a restore into this folder was interrupted, or"
+                                + " is still running, and nearby files may be incomplete");
                 if (halfRestored.size() < MOST_HALF_RESTORED) {
                     halfRestored.add(mounts.absolute(path));
                 }
@@ -433,14 +433,14 @@ final class TreeReader implements PieceWriter.Source {
                 FileScanner.Stat stat =
                         view.stat(relative, folder.stat, scanner.stat(open(path), name));
                 if (SnapshotManager.isTheirFolder(name, stat)) {
-                    monitor.info(relative, "left out: agents keep their snapshots here");
+                    monitor.info(relative, "skipped: agents keep their snapshots here");
                     return;
                 }
                 switch (stat.type()) {
                     case DIRECTORY -> subfolder(folder, relative, name, stat);
                     case FILE -> {
                         if (scanner.isTooLarge(stat)) {
-                            monitor.info(relative, "left out: it has " + stat.size() + " bytes");
+                            monitor.info(relative, "skipped: it has " + stat.size() + " bytes");
                             excludedCount.increment();
                         } else {
                             plainFile(folder, name, stat, known);
@@ -457,13 +457,13 @@ final class TreeReader implements PieceWriter.Source {
                     monitor.warning(
                             relative,
                             stat.type() == ManifestEntry.Type.SYMLINK
-                                    ? "this source is a symlink, and what it leads to is not in this backup; name that as the source"
+                                    ? "this source is a symlink, and its target is not in this backup; name that as the source"
                                     : "this source " + NO_DATA);
                 }
             } catch (NoSuchFileException e) {
                 monitor.warning(relative, "vanished before it was read");
             } catch (FileSystemException | Posix.Failure e) {
-                monitor.leaveOut(relative, "cannot be read, left out: " + FileScanner.reason(e));
+                monitor.leaveOut(relative, "cannot be read, skipped: " + FileScanner.reason(e));
             }
         }
 
@@ -484,7 +484,7 @@ final class TreeReader implements PieceWriter.Source {
             if (below.at.depth() > RestoreJob.MAX_DEPTH) {
                 monitor.leaveOut(
                         relative,
-                        "left out: it is more than "
+                        "skipped: it is more than "
                                 + RestoreJob.MAX_DEPTH
                                 + " folders deep, and could not be restored");
                 return;
@@ -687,7 +687,7 @@ final class TreeReader implements PieceWriter.Source {
             } catch (IOException e) {
                 monitor.warning(
                         PathBytes.join(folder.path(), name),
-                        "extended attributes cannot be read, left out: " + e.getMessage());
+                        "extended attributes cannot be read, skipped: " + e.getMessage());
             }
             return scanner.attributes(at, name, stat, flags, xattrs);
         }

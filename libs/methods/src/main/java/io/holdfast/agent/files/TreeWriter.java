@@ -267,7 +267,7 @@ final class TreeWriter {
         if (damage == null) {
             throw e;
         }
-        monitor.error(path, "the list of this folder is damaged, rest left out: " + damage);
+        monitor.error(path, "the list of this folder is damaged, rest skipped: " + damage);
     }
 
     private @Nullable Made makeFolder(TreePath at, ManifestEntry entry) {
@@ -279,7 +279,7 @@ final class TreeWriter {
                             : "folders that wait to be filled take more than "
                                     + RestoreJob.MAX_WAITING
                                     + " kB of memory; restore it by its path";
-            monitor.error(path, "folder not restored, nor what is in it: " + why);
+            monitor.error(path, "folder not restored, nor its contents: " + why);
             return null;
         }
         state.unsynced().add(at, entry);
@@ -287,7 +287,7 @@ final class TreeWriter {
             Made folder = spec.overwrite() == Overwrite.REFUSE ? null : existing(at, path, entry);
             return folder == null ? newFolder(at, path, entry) : folder;
         } catch (Posix.Failure e) {
-            monitor.error(path, "folder not restored, nor what is in it: " + e.getMessage());
+            monitor.error(path, "folder not restored, nor its contents: " + e.getMessage());
             return null;
         }
     }

@@ -31,7 +31,7 @@ import org.junit.jupiter.api.io.TempDir;
 /** The days on which files do not hold still, and the storage forgets. */
 @Tag("slow")
 class BackupJobTest {
-    private static final String LEFT_OUT = "cannot be read, left out: permission denied";
+    private static final String LEFT_OUT = "cannot be read, skipped: permission denied";
 
     @TempDir Path dir;
     Path source;
@@ -179,8 +179,8 @@ class BackupJobTest {
                 .hasMessage(
                         "Source "
                                 + source.resolve("below")
-                                + " may not be read by this agent; nothing was backed up. Run the"
-                                + " agent as a user who may");
+                                + " may not be read by this agent; nothing was backed"
+                                + " up. Run the agent as a user with read access");
         assertThat(jobs.storage.commits).isZero();
     }
 

@@ -155,9 +155,7 @@ class RestoreOutcomeTest {
                                 .setOverwrite(RestoreOrder.Overwrite.ALWAYS)
                                 .setDryRun(dry);
                 assertThat(outcome("", above, order).getState()).isEqualTo(Outcome.State.FAILED);
-                assertThat(log)
-                        .anyMatch(
-                                line -> line.endsWith("in the place of the folder that it is in"));
+                assertThat(log).anyMatch(line -> line.endsWith("replace its own parent folder"));
                 assertThatThrownBy(() -> outcome("", above.resolve("source"), order))
                         .hasMessageContaining("is a folder in this backup");
             }

@@ -128,7 +128,7 @@ class SourcesTest {
         BackupJob.Result backup = jobs.backup(source, false, little);
         assertThat(backup.warnings()).isEqualTo(1);
         assertThat(jobs.log)
-                .anyMatch(line -> line.startsWith("WARNING etc: ") && line.contains("left out"));
+                .anyMatch(line -> line.startsWith("WARNING etc: ") && line.contains("skipped"));
         assertThat(backup.files()).isBetween(40L, 70L);
         assertThat(restored(backup)).contains("home/ada/a", "homes/c", "top");
     }
@@ -189,7 +189,7 @@ class SourcesTest {
     void aBackupWithoutAFileIsWarnedOf() throws Exception {
         jobs.rules = FileScanner.Rules.of(List.of("*"));
         assertThat(backup().warnings()).isEqualTo(1);
-        assertThat(jobs.log).singleElement().asString().contains("this backup holds no file");
+        assertThat(jobs.log).singleElement().asString().contains("this backup contains no files");
     }
 
     /** A single source is never left out itself; nor is one of several, or what it stands in. */
@@ -219,8 +219,8 @@ class SourcesTest {
                 .as("a tag stays with its folder, unless it is too large itself")
                 .containsExactly("etc/hosts", "home/bob/CACHEDIR.TAG", "homes/c", "top");
         assertThat(log)
-                .contains("INFO home/ada: is marked as a cache by its CACHEDIR.TAG, and left out")
-                .contains("INFO home/bob/b: left out: it has 10 bytes");
+                .contains("INFO home/ada: is marked as a cache by its CACHEDIR.TAG, and skipped")
+                .contains("INFO home/bob/b: skipped: it has 10 bytes");
     }
 
     @Test

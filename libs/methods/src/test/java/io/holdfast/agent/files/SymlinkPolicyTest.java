@@ -117,6 +117,6 @@ class SymlinkPolicyTest {
     @Test
     void aLoopIsNamed() throws IOException {
         Path loop = Files.createSymbolicLink(dir.resolve("loop"), Path.of("loop"));
-        assertThatThrownBy(() -> backUp(loop)).hasMessageContaining("symlinks without end");
+        assertThatThrownBy(() -> backUp(loop)).hasMessageContaining("a symlink loop");
     }
 }

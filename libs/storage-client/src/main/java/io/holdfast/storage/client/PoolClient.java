@@ -96,7 +96,7 @@ public final class PoolClient implements StorageTarget {
                 throw refused;
             }
             log.debug(
-                    "Goes on without storage {} of the pool: {}",
+                    "Continues without storage {} of the pool: {}",
                     failed.getKey(),
                     failed.getValue().getMessage());
         }

@@ -77,7 +77,7 @@ public final class PoolSession {
         if (present().size() == 1) {
             throw why;
         }
-        log.warn("Goes on without storage {} of the pool: {}", node, why.getMessage());
+        log.warn("Continues without storage {} of the pool: {}", node, why.getMessage());
         absent =
                 Stream.concat(absent.stream(), Stream.of(node))
                         .collect(Collectors.toUnmodifiableSet());

@@ -98,7 +98,7 @@ public final class JobTickets {
             // Said below.
         }
         throw RpcErrors.refused(
-                "The order has no ticket for a storage", "Order the job again, from a node");
+                "The order has no ticket for a storage", "Run the job again, from a node");
     }
 
     /**
@@ -140,13 +140,13 @@ public final class JobTickets {
                             + ": epoch "
                             + check.maxEpoch()
                             + " has been obeyed here",
-                    "Order the job again, in the present epoch",
+                    "The active site has changed; run the job again",
                     check.maxEpoch());
         }
         Instant end = Instant.EPOCH.plus(body.getEndMicros(), ChronoUnit.MICROS);
         if (clock.instant().isAfter(end)) {
             throw RpcErrors.refused(
-                    "The ticket of job " + job + " has ended at " + end, "Order the job again");
+                    "The ticket of job " + job + " expired at " + end, "Run the job again");
         }
         return body;
     }

@@ -197,7 +197,7 @@ public final class RequestContextCheck {
             throw RpcErrors.status(
                     ErrorDetail.Code.UNAUTHORIZED,
                     "Refused a request for cluster " + from + ": this is cluster " + cluster,
-                    "Dial an endpoint of your own cluster",
+                    "Connect to an endpoint of your own cluster",
                     null);
         }
     }

@@ -77,7 +77,7 @@ public record SignedBytes(ByteString signature, List<ByteString> chain) {
         // caller asks more.
         if (signer.role().equals(PeerIdentity.OPERATOR)
                 && !CertifiedRights.of(certificates.getFirst()).maySomewhere(Permission.RESTORE)) {
-            throw new CertificateException(signer + " has signed it, who may restore nothing");
+            throw new CertificateException(signer + " has signed it, without restore permission");
         }
         Signature check = Signature.getInstance(ALGORITHM);
         check.initVerify(certificates.getFirst().getPublicKey());
@@ -93,7 +93,7 @@ public record SignedBytes(ByteString signature, List<ByteString> chain) {
             throws GeneralSecurityException {
         PeerIdentity signer = verify(purpose, bytes, judge);
         if (!signer.role().equals(PeerIdentity.OPERATOR)) {
-            throw new CertificateException(signer + " has signed it, who is no operator");
+            throw new CertificateException(signer + " has signed it, who is not an operator");
         }
     }
 
@@ -107,7 +107,7 @@ public record SignedBytes(ByteString signature, List<ByteString> chain) {
                                 .generateCertificate(chain.getFirst().newInput());
         if (!signer.role().equals(PeerIdentity.OPERATOR)
                 || !CertifiedRights.of(certificate).may(Permission.ADMINISTER)) {
-            throw new CertificateException(signer + " has signed it, who is no administrator");
+            throw new CertificateException(signer + " has signed it, who is not an administrator");
         }
     }
 }

@@ -62,7 +62,7 @@ public final class EpochGuard {
     public static EpochGuard create(Path file, Epoch epoch) throws IOException {
         if (Files.exists(file)) {
             throw new MissingEpochException(
-                    "Epoch file " + file + " exists already; open it instead of creating it");
+                    "Epoch file " + file + " already exists; open it instead of creating it");
         }
         Path folder = folderOf(file);
         Files.createDirectories(folder);
@@ -173,10 +173,10 @@ public final class EpochGuard {
                         + file
                         + " "
                         + what
-                        + ". This process does not serve, because it cannot know which epochs it"
-                        + " has obeyed. Admit it again: a node with holdfast readmit --config"
-                        + " node.yml, a media agent by moving the file away while a server of the"
-                        + " present epoch can reach it. Never copy the file of another process");
+                        + ". This process cannot serve, because it does not know which failovers"
+                        + " it has seen. Admit it again: a node with holdfast readmit --config"
+                        + " node.yml, a media agent by moving the file away while a server of"
+                        + " the active site can reach it. Never copy the file of another process");
     }
 
     private static void write(Path file, Epoch epoch) throws IOException {

@@ -13,7 +13,7 @@ public final class StaleEpochException extends Exception {
                         + offered
                         + ": epoch "
                         + max
-                        + " has been obeyed here. The sender must learn the cluster's present epoch");
+                        + " is already in effect here. The sender has missed a failover");
         this.max = max;
     }
 

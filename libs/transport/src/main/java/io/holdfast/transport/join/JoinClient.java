@@ -144,7 +144,7 @@ public final class JoinClient {
                     .map(p -> LogSanitizer.of(p.string(), MAX_SAID));
         } catch (JoinException e) {
             notes.accept(
-                    "The cluster has not heard that this is done. Nobody can use the token again; its invitation may stay listed: holdfast invitation list");
+                    "The cluster has not confirmed the join. Nobody can use the token again; its invitation may stay listed: holdfast invitation list");
             return Optional.empty();
         } finally {
             Files.deleteIfExists(pending);
@@ -182,7 +182,7 @@ public final class JoinClient {
                     said.put(
                             door,
                             e instanceof UnknownHostException
-                                    ? "this machine does not know that name"
+                                    ? "this machine cannot resolve that name"
                                     : LogSanitizer.of(String.valueOf(e.getMessage()), MAX_SAID));
                 }
             }
@@ -190,7 +190,7 @@ public final class JoinClient {
                 throw unanswered(said, unknown);
             }
             if (round == 1) {
-                notes.accept("Waiting for the leader of the active site (Ctrl-C ends).");
+                notes.accept("Waiting for the leader of the active site (Ctrl-C to cancel).");
             }
             LockSupport.parkNanos(PAUSE.toNanos());
         }
@@ -200,13 +200,13 @@ public final class JoinClient {
         StringBuilder text =
                 new StringBuilder(
                         unknown
-                                ? "The token may or may not have been taken for this machine:"
-                                : "No node has taken the token:");
+                                ? "The token may or may not have been accepted for this machine:"
+                                : "No node accepted the token:");
         said.forEach((door, why) -> text.append("\n  ").append(door).append(": ").append(why));
         return new JoinException(
                 unknown ? JoinException.UNKNOWN : JoinException.FAILED,
                 text
-                        + "\nSee that a site is active and its port open, then run the same line here again.");
+                        + "\nCheck that a site is active and its port open, then run the same command here again.");
     }
 
     private HttpsURLConnection connect(Endpoint door, String path) throws IOException {

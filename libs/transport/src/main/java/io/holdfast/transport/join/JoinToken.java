@@ -188,7 +188,7 @@ public final class JoinToken {
                     "parcel",
                     "(hidden)",
                     0,
-                    "what the operator has sealed for this token; the node has sent something else");
+                    "what the operator has encrypted for this token; the node has sent something else");
         }
     }
 

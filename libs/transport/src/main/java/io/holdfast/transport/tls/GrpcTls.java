@@ -135,8 +135,8 @@ public final class GrpcTls {
         if (!OpenSsl.isAvailable() && callers.contains(PeerIdentity.AGENT)) {
             LoggerFactory.getLogger(GrpcTls.class)
                     .warn(
-                            "BoringSSL does not load ({}). With the JDK's TLS in its place, a stolen"
-                                    + " agent can slow this process at {}. Let programs run from {}",
+                            "BoringSSL does not load ({}). With the JDK's TLS in its place, a"
+                                    + " compromised agent can slow this process at {}. Let programs run from {}",
                             String.valueOf(OpenSsl.unavailabilityCause()),
                             addresses,
                             System.getProperty("java.io.tmpdir"));

@@ -132,7 +132,7 @@ public final class HandshakeLimiter {
             loggedAt = floodedAt;
             flood = new Flood(port, address, peer);
             LOG.warn(
-                    "Port {} is flooded from {}{}. That is slowed; shut it out at the firewall",
+                    "Port {} is flooded from {}{}. That address is throttled; block it at the firewall",
                     port,
                     address,
                     peer.isEmpty() ? "" : ", by " + flood.who());

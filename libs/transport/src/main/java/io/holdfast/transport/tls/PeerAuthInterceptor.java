@@ -199,7 +199,11 @@ final class PeerAuthInterceptor implements ServerInterceptor {
             ended(peer);
             throw RpcErrors.status(
                     ErrorDetail.Code.UNAVAILABLE,
-                    "Agent " + peer.id() + " has " + AGENT_CALLS + " calls open, which is its part",
+                    "Agent "
+                            + peer.id()
+                            + " has "
+                            + AGENT_CALLS
+                            + " calls open, which is its limit",
                     "Try again when others have ended",
                     null);
         }
@@ -384,8 +388,7 @@ final class PeerAuthInterceptor implements ServerInterceptor {
             throw RpcErrors.status(
                     ErrorDetail.Code.UNAVAILABLE,
                     tls.identity().subject()
-                            + " has not read the cluster's record since it started, and cannot know"
-                            + " whether "
+                            + " has not read the cluster state since it started, and cannot know whether "
                             + peer.subject()
                             + " is revoked",
                     "Try again in a moment",
@@ -408,7 +411,7 @@ final class PeerAuthInterceptor implements ServerInterceptor {
         return RpcErrors.status(
                 ErrorDetail.Code.UNAUTHORIZED,
                 message,
-                "Use a valid certificate of this cluster in a fitting role",
+                "Use a valid certificate of this cluster with a suitable role",
                 null);
     }
 }

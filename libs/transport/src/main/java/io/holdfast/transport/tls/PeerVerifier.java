@@ -122,7 +122,8 @@ final class PeerVerifier {
             throw new CertificateException("Refused " + identity + ": this is cluster " + cluster);
         }
         if (leaf.getBasicConstraints() >= 0) {
-            throw new CertificateException("Refused " + identity + ": an authority is no peer");
+            throw new CertificateException(
+                    "Refused " + identity + ": a CA certificate cannot identify a peer");
         }
         return new Verified(
                 identity, notBefore, notAfter, links(identity, path), rights(identity, path));

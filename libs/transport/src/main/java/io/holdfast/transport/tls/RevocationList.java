@@ -93,8 +93,7 @@ public final class RevocationList implements RevocationLookup {
             try {
                 Revocation one = Revocation.verify(line, tls.verifier(), tls.clock().instant());
                 if (asNews && one.until().isAfter(tls.clock().instant().plus(AHEAD))) {
-                    log.warn(
-                            "A revocation of {} for {} is not obeyed", one.subjects(), one.until());
+                    log.warn("A revocation of {} for {} is ignored", one.subjects(), one.until());
                 } else if (all.size() >= MAX) {
                     log.warn("No more than {} revocations are kept", MAX);
                 } else if (one.subjects().stream().anyMatch(s -> isNews(until, s, one.until()))) {
@@ -168,8 +167,7 @@ public final class RevocationList implements RevocationLookup {
             throw new CertificateException(
                     "Refused "
                             + subject
-                            + ": this cluster has no such client. If it was removed by mistake,"
-                            + " add it anew");
+                            + ": this cluster has no such client. If it was removed by mistake, add it again");
         }
     }
 

@@ -47,7 +47,7 @@ public interface RevocationLookup {
                             + subject
                             + ": its certificate was revoked at "
                             + until.get()
-                            + ". If that was a mistake, enrol it anew");
+                            + ". If that was a mistake, re-enrol it");
         }
     }
 

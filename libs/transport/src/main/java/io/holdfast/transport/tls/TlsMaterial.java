@@ -245,7 +245,8 @@ public final class TlsMaterial {
         TrustManager nodes =
                 new IdentityTrustManager((peers, _) -> {
                     if (!isRoot.test(peers.getLast())) {
-                        throw new CertificateException("it is no node of the cluster that invites");
+                        throw new CertificateException(
+                                "it is not a node of the cluster that invites");
                     }
                     PeerVerifier.Verified peer =
                             new PeerVerifier(
@@ -276,7 +277,7 @@ public final class TlsMaterial {
                 throw new CertificateException(
                         "Refused peer '"
                                 + peers.get(0).getSubjectX500Principal()
-                                + "': it has not the key that is recorded");
+                                + "': it does not have the registered key");
             }
         });
     }
@@ -322,11 +323,11 @@ public final class TlsMaterial {
                                 + (isTwin ? " of the other site" : "")
                                 + ": it answered at "
                                 + address
-                                + " in the place of "
+                                + " instead of "
                                 + role
                                 + " "
                                 + id.get()
-                                + ". It has taken that address, or who has it passes calls on";
+                                + ". It has taken that address, or calls are being forwarded";
                 alarms.raise("address " + address, SecurityAlarms.WRONG_IDENTITY, message);
                 throw new CertificateException(message);
             }

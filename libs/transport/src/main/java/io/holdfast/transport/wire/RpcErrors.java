@@ -92,11 +92,11 @@ public final class RpcErrors {
                     status(
                             ErrorDetail.Code.STALE_EPOCH,
                             messageOf(e),
-                            "Ask a node of the cluster for the present epoch",
+                            "The active site has changed; see: holdfast status",
                             e.max());
             case FormatException e -> refused(messageOf(e), "Correct the request");
             case ImpossibleEpochException e ->
-                    refused(messageOf(e), "Ask a node of the cluster for the present epoch");
+                    refused(messageOf(e), "The active site has changed; see: holdfast status");
             case StoreException.Full e ->
                     status(
                             ErrorDetail.Code.FULL,
@@ -110,7 +110,7 @@ public final class RpcErrors {
                     status(
                             ErrorDetail.Code.CORRUPT,
                             messageOf(e),
-                            "Put back what the other site has whole: holdfast verify --heal",
+                            "Repair it from the other site: holdfast verify --heal",
                             null);
             default -> {
                 log.warn("A handler failed in a way that its caller will read as unknown", thrown);

@@ -251,7 +251,7 @@ class GrpcTlsTest {
         try (ChannelCache cache = new ChannelCache(pki.member(PeerIdentity.NODE, "l1"), alarms)) {
             assertThat(refused(cache.channel(at, PeerIdentity.AGENT, "victim")))
                     .hasMessageContaining("/agent/evil")
-                    .hasMessageContaining("in the place of agent victim");
+                    .hasMessageContaining("instead of agent victim");
             assertThat(alarms.alarms())
                     .singleElement()
                     .satisfies(alarm -> {

@@ -36,8 +36,8 @@ public final class LargeResponseLimiter {
         if (!Uninterruptibles.tryAcquireUninterruptibly(own, patience)) {
             throw new ApiException(
                     ApiException.Kind.UNAVAILABLE,
-                    "This node still works at " + EACH + " other requests of yours.",
-                    "Ask again in a moment.");
+                    "This node is still processing " + EACH + " other requests of yours.",
+                    "Try again in a moment.");
         }
         return own::release;
     }

@@ -54,7 +54,7 @@ public final class JobLabels {
                     case "one-site" -> " is done, and at one site only";
                     case "failed" -> " failed";
                     case "cancelled" -> " was cancelled";
-                    case "moved" -> " goes on at the other site";
+                    case "moved" -> " continues at the other site";
                     case "expired" -> " has expired";
                     case "done" -> job.warnings() == 0 ? " is done" : " is done, with warnings";
                     default -> " is running";
@@ -80,7 +80,7 @@ public final class JobLabels {
     private static String howFar(Row job) {
         JobView.Progress progress = job.progress();
         if (progress == null) {
-            return "No word from its agent yet";
+            return "No progress reported yet";
         }
         if (progress.phase().startsWith(JobView.Progress.WAITS)) {
             return "It " + brief(progress.phase());

@@ -92,7 +92,7 @@ public record RestoreJobStep(
             throw new ApiException(
                     ApiException.Kind.USAGE,
                     "This restore overwrites files.",
-                    "Type the cluster's name to go on.");
+                    "Type the cluster's name to continue.");
         }
         return plan.overwrite().replaces() && !replaces()
                 ? new RestorePlan(plan.selection(), plan.client(), plan.target(), Overwrite.NEVER)
@@ -120,7 +120,7 @@ public record RestoreJobStep(
                     .map(c -> "This would overwrite " + PageFormat.count(c.replaced, "file"))
                     .orElse(
                             counted().filter(c -> c.free >= 0 && c.free < c.bytes).isPresent()
-                                    ? "There may not be enough room"
+                                    ? "There may not be enough free space"
                                     : "Ready to restore");
         }
         return "Restored "

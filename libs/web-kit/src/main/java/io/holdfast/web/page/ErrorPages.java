@@ -30,10 +30,10 @@ public final class ErrorPages {
             return "That waits for a second person";
         }
         return switch (e.kind()) {
-            case NOT_FOUND -> "That is not here";
-            case UNKNOWN -> "It is not known whether that was done";
-            case UNAVAILABLE -> "That is not possible right now";
-            case FAILED -> "That has failed";
+            case NOT_FOUND -> "Not found";
+            case UNKNOWN -> "The outcome is unknown";
+            case UNAVAILABLE -> "Temporarily unavailable";
+            case FAILED -> "The request failed";
             default -> "Refused: nothing was done";
         };
     }
@@ -57,7 +57,7 @@ public final class ErrorPages {
                         cause instanceof HttpStatusException e
                                 ? e.getStatus()
                                 : HttpStatus.BAD_REQUEST,
-                        "That is not understood",
+                        "Invalid request",
                         String.valueOf(cause.getMessage()),
                         "Go back and correct it.");
             }
@@ -80,8 +80,8 @@ public final class ErrorPages {
     public static HttpResponse<?> notFound(WebExchange visit) {
         return visit.problem(
                 HttpStatus.NOT_FOUND,
-                "That is not here",
-                "Nothing has the address " + visit.request().getPath() + ".",
+                "Not found",
+                "There is no page at " + visit.request().getPath() + ".",
                 "It may have been removed, or have expired.");
     }
 }

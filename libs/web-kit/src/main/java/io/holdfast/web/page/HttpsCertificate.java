@@ -45,11 +45,11 @@ public record HttpsCertificate(SslContext tls) {
                 return of(SslContextBuilder.forServer(secret, certificates));
             } catch (IOException | GeneralSecurityException e) {
                 problem.accept(
-                        "The console shows the node's own certificate, for the one in "
+                        "The console shows the node's own certificate because the one in "
                                 + folder
                                 + " cannot be used: "
                                 + e
-                                + ". Put cert.pem and its key.pem (PKCS #8) there, and start the node again");
+                                + ". Put cert.pem and its key.pem (PKCS #8) there, and restart the node");
             }
         }
         return of(SslContextBuilder.forServer(own.keyManager()));
@@ -68,7 +68,7 @@ public record HttpsCertificate(SslContext tls) {
         byte[] signed = signature.sign();
         signature.initVerify(certificate.getPublicKey());
         if (!signature.verify(signed)) {
-            throw new CertificateException("the key is not that of the first certificate");
+            throw new CertificateException("the key does not match the first certificate");
         }
     }
 

@@ -39,7 +39,7 @@ public final class PageBuffer extends OutputStream {
             throw new ApiException(
                     ApiException.Kind.REFUSED,
                     "This page is too large to be shown.",
-                    "The holdfast command shows what it would have.");
+                    "Use the holdfast command instead.");
         }
         return page.kept.toByteArray();
     }

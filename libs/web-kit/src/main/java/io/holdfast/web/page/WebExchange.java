@@ -92,7 +92,7 @@ public abstract class WebExchange {
         return problem(
                 HttpStatus.FORBIDDEN,
                 "Nothing was done",
-                "A page of another site has sent this form.",
+                "This form was submitted from another website.",
                 "Open this site yourself, and do it there.");
     }
 
@@ -123,7 +123,7 @@ public abstract class WebExchange {
                         problem(
                                 HttpStatus.FORBIDDEN,
                                 "Nothing was done",
-                                "This form is of another session.",
+                                "This form belongs to another session.",
                                 "Go back, load the page again, and repeat it."));
     }
 
@@ -164,7 +164,7 @@ public abstract class WebExchange {
                             .parameters());
         } catch (IllegalArgumentException e) {
             throw new ApiException(
-                    ApiException.Kind.USAGE, "The form is not understood.", "Load its page again.");
+                    ApiException.Kind.USAGE, "The form is invalid.", "Reload the page.");
         }
     }
 

@@ -31,11 +31,13 @@ public record ActionItem(String text, String button, String page) {
                     say(
                             "ack policy protection: writes are refused",
                             "changes are refused until both sites have them"),
-                    say("was fenced by epoch \\S+:", "has been taken over from:"),
+                    say(
+                            "was fenced by (?:epoch|failover) \\S+:",
+                            "was replaced by the other site:"),
                     say("has reconciled", "has caught up"),
                     say(" FAILED\\b", " failed"),
                     say(" (CANCELLED|CHECKPOINTED)\\b", " was stopped"),
-                    say(" COMPLETE(_WITH_WARNINGS)?\\b", " is not whole"),
+                    say(" COMPLETE(_WITH_WARNINGS)?\\b", " is incomplete"),
                     say("^ALARM", "Alarm about"));
 
     private static Map.Entry<Pattern, String> say(String terminal, String page) {
@@ -62,7 +64,7 @@ public record ActionItem(String text, String button, String page) {
                     PageLinks.client(need.subject().substring(CLIENT.length())));
         }
         return switch (need.kind()) {
-            case "active-silent", "waits" -> new ActionItem(text, "To the takeover", "/takeover");
+            case "active-silent", "waits" -> new ActionItem(text, "Go to takeover", "/takeover");
             case "rpo-at-risk", "fenced", "returned", "not-shipped", "stuck" ->
                     new ActionItem(text, "See the sites", "/dr");
             case "bucket",

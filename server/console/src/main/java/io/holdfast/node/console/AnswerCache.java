@@ -85,7 +85,7 @@ final class AnswerCache {
         throw new ApiException(
                 ApiException.Kind.UNAVAILABLE,
                 "The cluster has not answered yet.",
-                "Ask again in a moment.");
+                "Try again in a moment.");
     }
 
     /**

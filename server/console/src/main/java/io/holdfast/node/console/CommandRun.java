@@ -34,7 +34,7 @@ public final class CommandRun {
         /** All of it. */
         DONE("good", "done"),
         /** Its output names what was left out, or what needs somebody. */
-        REMARKS("warn", "done, with remarks"),
+        REMARKS("warn", "done, with warnings"),
         /** It has said what it would do, and stopped. */
         UNCONFIRMED("warn", "needs your confirmation"),
         /** Four eyes. */
@@ -119,11 +119,11 @@ public final class CommandRun {
             end = work.run(new PrintWriter(out), notes);
         } catch (IOException | RuntimeException e) {
             LOG.error("Command {} has failed in the console", command.words(), e);
-            notes.println(
-                    "The command could not be run to its end. The node's log has the details.");
+            notes.println("The command could not be completed. The node's log has the details.");
         } finally {
             if (stopped && end != State.DONE) {
-                notes.println("The command was stopped. What it has begun in the cluster goes on.");
+                notes.println(
+                        "The command was stopped. Work that it started in the cluster continues.");
                 end = State.UNKNOWN;
             }
             out.close();

@@ -33,7 +33,7 @@ public final class ConsoleMenu {
                     new Item("", "/approvals", "check", "Approvals"),
                     new Item("", "/keys", "seal", "Keys"),
                     new Item("", "/settings", "gear", "Settings"),
-                    new Item("Look into", "/storage", "chart", "Storage"),
+                    new Item("Inspect", "/storage", "chart", "Storage"),
                     new Item("", "/catalogs", "folder", "Catalogs"),
                     new Item("", "/cluster", "group", "Cluster"),
                     new Item("", "/alerts", "mail", "Alerts"),

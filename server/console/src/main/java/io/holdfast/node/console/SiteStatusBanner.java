@@ -34,7 +34,7 @@ public record SiteStatusBanner(String tone, String badge, Optional<Bar> bar) {
             case WAITS, NO_LEADER -> new SiteStatusBanner("bad", "no backups start", bar);
             case ONE_SITE -> new SiteStatusBanner("warn", "one site only", bar);
             case ALONE -> new SiteStatusBanner("warn", "one site left", bar);
-            case RETURNING, CATCHING_UP -> new SiteStatusBanner("warn", "not level yet", bar);
+            case RETURNING, CATCHING_UP -> new SiteStatusBanner("warn", "not in sync yet", bar);
             case UNSIGNED -> new SiteStatusBanner("warn", "report to sign", bar);
             case LEVEL ->
                     new SiteStatusBanner(
@@ -49,8 +49,8 @@ public record SiteStatusBanner(String tone, String badge, Optional<Bar> bar) {
             return Optional.of(
                     new Bar(
                             SiteStatusSummary.title(sites.there()) + " does not answer.",
-                            "Perhaps nobody is backed up. These pages show what was known before.",
-                            "To the takeover",
+                            "Backups may have stopped. These pages show the last known state.",
+                            "Go to takeover",
                             "/takeover"));
         }
         if (!sites.atDr()) {
@@ -59,27 +59,30 @@ public record SiteStatusBanner(String tone, String badge, Optional<Bar> bar) {
         StandingView view = sites.view();
         StandingView.Change change = view.change();
         String clients =
-                "Backups go on for "
+                "Backups continue for "
                         + PageFormat.count(view.backedUp(), "client")
                         + (view.waiting() == 0
                                 ? "."
-                                : ", and wait for " + PageFormat.count(view.waiting()) + ".");
+                                : ", and are suspended for "
+                                        + PageFormat.count(view.waiting())
+                                        + ".");
         String text =
                 switch (sites.phase()) {
                     case MOVING -> "The active site is being changed.";
                     case ACTIVE_SILENT -> "DR does not answer here.";
-                    case WAITS, NO_LEADER -> "DR gives no orders at the moment.";
+                    case WAITS, NO_LEADER -> "DR has no leader at the moment.";
                     case ONE_SITE, ALONE ->
                             "Local is " + sites.is(sites.passive()) + ". " + clients;
-                    case RETURNING -> "Local is back, and hands over what only it had.";
-                    case UNSIGNED -> "Local is back, with changes that somebody has to look at.";
+                    case RETURNING ->
+                            "Local is back and is transferring the data that only it had.";
+                    case UNSIGNED -> "Local is back, with changes to review.";
                     case CATCHING_UP -> "Local answers, and is catching up.";
                     case LEVEL ->
                             !sites.tookOver()
-                                    ? "Moved on purpose. " + clients
+                                    ? "Planned switchover. " + clients
                                     : view.backupsAtRisk() == 0
                                             ? "Local is back and has caught up."
-                                            : "Local is back. Backups are still on their way to it.";
+                                            : "Local is back. Backups are still being replicated to it.";
                 };
         return Optional.of(
                 new Bar(
@@ -87,7 +90,7 @@ public record SiteStatusBanner(String tone, String badge, Optional<Bar> bar) {
                                 ? "DR mode."
                                 : "DR mode since " + PageFormat.date(change.at()) + ".",
                         text,
-                        sites.phase() == SiteStatusSummary.Phase.LEVEL ? "Go home" : "The way home",
+                        sites.phase() == SiteStatusSummary.Phase.LEVEL ? "Fail back" : "Failback",
                         "/dr"));
     }
 }

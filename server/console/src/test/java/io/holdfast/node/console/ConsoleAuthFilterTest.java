@@ -143,7 +143,7 @@ class ConsoleAuthFilterTest {
     void aFormNeedsItsSessionsTokenAndThisOrigin() throws IOException {
         for (String route :
                 server.routes().stream().filter(r -> !r.matches("(GET|HEAD) .*")).toList()) {
-            assertThat(ask(route, SESSION, "")).as(route).contains("of another session");
+            assertThat(ask(route, SESSION, "")).as(route).contains("belongs to another session");
             assertThat(ask(route, SESSION + "Sec-Fetch-Site: same-site\r\n", "csrf=right"))
                     .as(route)
                     .contains("another site");
@@ -217,10 +217,10 @@ class ConsoleAuthFilterTest {
     void nobodyFillsTheHeapWithLargeForms() throws IOException {
         String form = "x".repeat(RequestBodyLimiter.LARGEST / 2);
         for (int i = 0; i < RequestBodyLimiter.BYTES_A_MINUTE / form.length(); i++) {
-            assertThat(ask("POST /takeover", SESSION, form)).contains("of another session");
+            assertThat(ask("POST /takeover", SESSION, form)).contains("belongs to another session");
         }
         assertThat(ask("POST /takeover", SESSION, "x".repeat(9000))).startsWith("HTTP/1.1 429");
-        assertThat(ask("POST /takeover", SESSION, "small")).contains("of another session");
+        assertThat(ask("POST /takeover", SESSION, "small")).contains("belongs to another session");
     }
 
     @Test
@@ -302,6 +302,6 @@ class ConsoleAuthFilterTest {
         assertThat(problems)
                 .singleElement()
                 .asString()
-                .contains("node's own certificate", "not that of the first");
+                .contains("node's own certificate", "not match the first");
     }
 }

@@ -86,7 +86,7 @@ final class AlertChannels implements AlertTransport {
         return AlertSecret.open(alert, self, key)
                 .orElseThrow(() ->
                         new IOException(
-                                "its password or URL was not sealed for this node. Give it: "
+                                "its password or URL was not encrypted for this node. Set it: "
                                         + AlertSecret.advice(alert.name())));
     }
 
@@ -209,12 +209,12 @@ final class AlertChannels implements AlertTransport {
         } catch (TimeoutException e) {
             throw new IOException(
                     who
-                            + " has not taken it within "
+                            + " did not accept it within "
                             + limit.toSeconds()
-                            + " s; it may arrive or not");
+                            + " s; it may or may not arrive");
         } catch (InterruptedException e) {
             Thread.currentThread().interrupt();
-            throw new IOException("the node stops");
+            throw new IOException("the node is stopping");
         } catch (ExecutionException e) {
             throw new IOException(
                     who + ": " + (secret.isEmpty() ? why(e) : why(e).replace(secret, "...")));
@@ -230,23 +230,20 @@ final class AlertChannels implements AlertTransport {
                         .toList();
         Predicate<Class<?>> has = type -> causes.stream().anyMatch(type::isInstance);
         if (has.test(UnknownHostException.class) || has.test(UnresolvedAddressException.class)) {
-            return "its name is not known";
+            return "its host name cannot be resolved";
         }
         if (has.test(ConnectException.class)) {
-            return "it takes no connection";
+            return "the connection was refused";
         }
         if (has.test(java.net.ProtocolException.class)) {
-            return "its answer is no HTTP"; // and may be an echo of the request
+            return "its answer is not valid HTTP"; // and may be an echo of the request
         }
         Throwable last = causes.getLast();
         String said =
                 Objects.requireNonNullElse(last.getMessage(), last.getClass().getSimpleName())
                         .strip();
         return has.test(CertificateException.class)
-                ? "its certificate is not accepted ("
-                        + said
-                        + "). An issuer of your own belongs into "
-                        + trusted
+                ? "its certificate is not accepted (" + said + "). Add a private CA to " + trusted
                 : said;
     }
 
@@ -264,7 +261,7 @@ final class AlertChannels implements AlertTransport {
                 roots.addAll(CertificateFactory.getInstance("X.509").generateCertificates(in));
             } catch (CertificateException e) {
                 LoggerFactory.getLogger(AlertChannels.class)
-                        .warn("Alerts do without {}: {}", file, e.getMessage());
+                        .warn("Alerts ignore {}: {}", file, e.getMessage());
             }
         }
         if (Files.exists(trusted)) {

@@ -117,7 +117,7 @@ public final class AlertDispatcher {
             outbox(alert).round(alert, pending, now);
         } catch (ApiException e) {
             LOG.info(
-                    "What alert {} has told is noted later: {}",
+                    "Delivery of alert {} will be recorded later: {}",
                     LogSanitizer.of(alert.name()),
                     e.getMessage());
         } finally {

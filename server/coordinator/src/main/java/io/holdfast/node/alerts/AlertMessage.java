@@ -62,7 +62,7 @@ record AlertMessage(
                 + cluster
                 + "] "
                 + (isAllWell()
-                        ? "All is well again"
+                        ? "All problems are resolved"
                         : severity().toUpperCase(Locale.ROOT)
                                 + " "
                                 + LogSanitizer.of(about.getFirst().key(), 80)
@@ -99,9 +99,10 @@ record AlertMessage(
                                             ", ", "And more: ", ". See: holdfast status")));
         }
         if (still > 0) {
-            lines.add("Told before, and not known to be over: " + still + ". See: holdfast status");
+            lines.add(
+                    "Earlier problems that may still be open: " + still + ". See: holdfast status");
         } else if (isAllWell()) {
-            lines.add("Nothing that this alert tells of needs anybody.");
+            lines.add("No open problems for this alert.");
         }
         lines.add("Sent by node " + node + " for alert " + alert + ".");
         return lines;

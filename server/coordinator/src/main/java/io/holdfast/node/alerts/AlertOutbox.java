@@ -156,13 +156,13 @@ final class AlertOutbox {
             delivery.deferred().forEach(recipient -> deferred.add(recipient, message));
             failure = delivery.refusal().flatMap(why -> because(alert, why));
             lack = Optional.empty();
-            LOG.info("Alert {} has told: {}", message.alert(), message.subject());
+            LOG.info("Alert {} sent: {}", message.alert(), message.subject());
             return true;
         } catch (IOException e) {
             String why = AlertLine.harmless(String.valueOf(e.getMessage()));
             failure = because(alert, why);
             lack = Optional.empty();
-            LOG.warn("Alert {} could not tell '{}': {}", message.alert(), message.subject(), why);
+            LOG.warn("Alert {} could not send '{}': {}", message.alert(), message.subject(), why);
             return false;
         }
     }

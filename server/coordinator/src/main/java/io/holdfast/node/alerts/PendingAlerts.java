@@ -89,7 +89,7 @@ final class PendingAlerts {
                                     .orElse(
                                             "Node "
                                                     + self
-                                                    + " finds no node that leads the active site: perhaps nobody is backed up"),
+                                                    + " finds no leader at the active site: backups may have stopped"),
                             why.map(Need::next).orElse("holdfast status")));
         }
     }

@@ -31,8 +31,7 @@ public final class SentAlertsFile {
             try (InputStream in = Files.newInputStream(file)) {
                 book = parse(new String(in.readNBytes(MOST_BYTES), StandardCharsets.UTF_8));
             } catch (IOException | FormatException e) {
-                LOG.warn(
-                        "Cannot read {}, so something may be told again: {}", file, e.getMessage());
+                LOG.warn("Cannot read {}, so alerts may be repeated: {}", file, e.getMessage());
             }
         }
     }
@@ -60,10 +59,7 @@ public final class SentAlertsFile {
             Files.createDirectories(Objects.requireNonNull(file.getParent()));
             DurableFile.write(file, json.print().getBytes(StandardCharsets.UTF_8));
         } catch (IOException e) {
-            LOG.warn(
-                    "Cannot write {}, so a restart may tell something again: {}",
-                    file,
-                    e.toString());
+            LOG.warn("Cannot write {}, so a restart may repeat alerts: {}", file, e.toString());
         }
     }
 
@@ -71,7 +67,7 @@ public final class SentAlertsFile {
         try {
             Files.deleteIfExists(file);
         } catch (IOException e) {
-            LOG.warn("{} is of no more use, and stays: {}", file, e.toString());
+            LOG.warn("Cannot delete the obsolete {}: {}", file, e.toString());
         }
     }
 }

@@ -84,7 +84,7 @@ final class SmtpSender {
                             + mail.smtp()
                             + " refuses "
                             + String.join(", ", refused)
-                            + "; the others were told";
+                            + "; the others were notified";
             return new Delivery(
                     refused.isEmpty() ? Optional.empty() : Optional.of(refusal), deferred);
         }
@@ -114,7 +114,12 @@ final class SmtpSender {
         } else {
             advice = "Check the password, and that password logins are allowed";
         }
-        return "it does not let user " + mail.user().orElse("") + " in (" + status + "). " + advice;
+        return "it rejected the login of user "
+                + mail.user().orElse("")
+                + " ("
+                + status
+                + "). "
+                + advice;
     }
 
     private static void quit(SMTPTransport transport) {
@@ -194,7 +199,7 @@ final class SmtpSender {
                     int count = super.read(into, offset, length);
                     left -= Math.max(0, count);
                     if (left < 0) {
-                        throw new IOException("its answer has no end");
+                        throw new IOException("its response is too long");
                     }
                     return count;
                 }

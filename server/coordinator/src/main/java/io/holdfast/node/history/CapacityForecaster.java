@@ -46,7 +46,7 @@ final class CapacityForecaster {
                                         / CatalogHistory.DAY_MICROS)
                         .orElse(0.0);
         if (days < 1) {
-            return unknown(store, "it has not been watched for a day with backups in it");
+            return unknown(store, "it needs one day of data");
         }
         long perDay = Math.round((store.packBytes() - first.orElseThrow().getUsedBytes()) / days);
         String lately = " in the last " + (days < 1.5 ? "day" : Math.round(days) + " days");
@@ -67,7 +67,7 @@ final class CapacityForecaster {
     }
 
     static StoreForecast unknown(StatusView.Store store, String why) {
-        return of(store, null, null, "Not known when it is full: " + why);
+        return of(store, null, null, "No forecast: " + why);
     }
 
     private static StoreForecast of(

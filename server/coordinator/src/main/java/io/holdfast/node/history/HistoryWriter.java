@@ -123,7 +123,7 @@ public final class HistoryWriter {
             }
             level.put(at, incarnation);
         } catch (RemoteException e) {
-            LOG.debug("The history of catalog {} is not level: {}", at, e.getMessage());
+            LOG.debug("The history of catalog {} is not in sync: {}", at, e.getMessage());
         }
     }
 

@@ -84,7 +84,7 @@ public final class PortalJobFeed implements FeedApi {
             throw new ApiException(
                     ApiException.Kind.UNAVAILABLE,
                     "This node is busy with another portal",
-                    "Ask again later");
+                    "Try again later");
         }
         try {
             StateQueries lookup = StateQueries.in(record.get());
@@ -177,7 +177,7 @@ public final class PortalJobFeed implements FeedApi {
         }
         if (after.isEmpty()) {
             throw new ApiException(
-                    ApiException.Kind.UNAVAILABLE, "No catalog answers", "Ask again later");
+                    ApiException.Kind.UNAVAILABLE, "No catalog answers", "Try again later");
         }
         if (silent) {
             before.forEach(after::putIfAbsent); // it goes on there when it is back

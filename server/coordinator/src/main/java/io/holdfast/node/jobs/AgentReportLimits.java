@@ -64,7 +64,7 @@ public final class AgentReportLimits {
 
     /** What a connection says, if it was not the agent after all. */
     private static String unheard(RemoteException said) {
-        return "No answer of its agent: \"" + line(said.getMessage()).replace('"', '\'') + '"';
+        return "No answer from its agent: \"" + line(said.getMessage()).replace('"', '\'') + '"';
     }
 
     /** A line about no file could be the server's own. */

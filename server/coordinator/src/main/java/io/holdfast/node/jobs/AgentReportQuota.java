@@ -19,7 +19,7 @@ final class AgentReportQuota {
 
     /** For the log of a job of which something was left out. */
     static final String CUT =
-            "The reports of this client's agent have used up its share of the cluster's record, which keeps only a part of this one";
+            "This client's agent has exceeded its report quota, so this report is truncated";
 
     private static final int FEW_CHARS = 200;
 

@@ -74,19 +74,18 @@ final class AgentTimeouts {
                             reason == CancelRequest.Reason.CHECKPOINT
                                     ? JobState.CHECKPOINTED
                                     : JobState.CANCELLED,
-                            "The agent did not say within "
+                            "The agent did not confirm within "
                                     + STOP.toSeconds()
-                                    + " s that it has stopped: it may still be at work. Nothing"
-                                    + " that it does for this job counts any more"));
+                                    + " s that it has stopped: it may still be running."
+                                    + " Its further results for this job are ignored"));
         }
         if (onTheLine && now - heard > SILENCE.toNanos()) {
             return Optional.of(
                     new Verdict(
                             JobState.FAILED,
-                            "The agent has said nothing for "
+                            "The agent has not reported for "
                                     + SILENCE.toMinutes()
-                                    + " min. Look at its machine and its log, then run the job"
-                                    + " again"));
+                                    + " min. Check its machine and its log, then run the job again"));
         }
         return Optional.empty();
     }

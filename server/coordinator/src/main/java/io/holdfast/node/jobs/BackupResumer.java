@@ -47,7 +47,7 @@ public final class BackupResumer {
             } catch (ApiException e) {
                 String why = String.valueOf(e.getMessage());
                 if (!why.equals(told.put(job.id(), why))) {
-                    LOG.warn("What goes on with job {} is not opened yet: {}", job.id(), why);
+                    LOG.warn("Job {} is not resumed yet: {}", job.id(), why);
                 }
             }
         }
@@ -59,7 +59,7 @@ public final class BackupResumer {
         UUID id = next.job().id();
         log.submit(next, id);
         told.remove(job.id());
-        LOG.info("Job {} goes on as job {}", job.id(), id);
+        LOG.info("Job {} continues as job {}", job.id(), id);
         jobs.follow(id);
     }
 }

@@ -58,7 +58,7 @@ public record ClientUploadQuota(long limit, long sent, long sinceMicros) {
                     ApiException.Kind.REFUSED,
                     "Client %s has used up its quota: it has sent %s within 30 days, and may send %s"
                             .formatted(client, Sizes.of(sent), Sizes.of(limit)),
-                    "If that is as it should be, raise it: holdfast client set "
+                    "If that is expected, raise it: holdfast client set "
                             + client
                             + " --quota SIZE");
         }

@@ -69,7 +69,7 @@ final class DeviceRestoreSteps {
         if (client.isEmpty() || !client.get().view().group().equals(job.terms().to())) {
             return before.with(
                     mayHaveThem(before) ? DeviceResult.FAILED : DeviceResult.SKIPPED,
-                    "It is no device of the group any more"
+                    "It is no longer a device of the group"
                             + (mayHaveThem(before) ? ", and may have taken the settings" : ""));
         }
         ClientResource view = client.get().view();
@@ -81,7 +81,7 @@ final class DeviceRestoreSteps {
         } catch (ApiException | IllegalArgumentException e) {
             return device.with(
                     DeviceResult.FAILED,
-                    "Its address cannot be dialled: " + AgentReportLimits.line(e.getMessage()));
+                    "Its address cannot be resolved: " + AgentReportLimits.line(e.getMessage()));
         }
     }
 

@@ -146,7 +146,7 @@ public final class DeviceSettingsJobs {
         } catch (StoreException.Corrupt e) {
             return falseReport(
                     client,
-                    "The device has sent another piece than was ordered: "
+                    "The device has sent a different backup than requested: "
                             + AgentReportLimits.line(e.getMessage()));
         }
         Endpoint storage = Identifier.parse(order.getOutput()).endpoint();
@@ -178,16 +178,16 @@ public final class DeviceSettingsJobs {
         try {
             var _ = TagRule.requireTag(tag);
         } catch (FormatException e) {
-            return Optional.of("The device has answered what is no tag: expected " + e.expected());
+            return Optional.of("The device reported an invalid tag: expected " + e.expected());
         }
         return client.tag()
                 .filter(recorded -> !recorded.equals(tag))
                 .map(recorded ->
-                        "The device says that its tag is '"
+                        "The device reports the tag '"
                                 + tag
-                                + "', and the record has '"
+                                + "', but '"
                                 + recorded
-                                + "'");
+                                + "' is configured");
     }
 
     private Outcome falseReport(Client client, String message) {
@@ -220,7 +220,7 @@ public final class DeviceSettingsJobs {
             requireFollowed(Identifier.parse(order.getOutput()), row.record());
             piece = fetch(peers, lookup, row);
         } catch (RemoteException e) {
-            return failed("Piece " + id + " cannot be read", e);
+            return failed("Backup " + id + " cannot be read", e);
         }
         journal.attach(job.id(), order.getInput(), order.getOutput());
         boolean dryRun = order.getRestore().getDryRun();
@@ -275,8 +275,8 @@ public final class DeviceSettingsJobs {
         if (!row.record().optional().containsKey(TagRule.FIELD)) {
             throw new ApiException(
                     ApiException.Kind.REFUSED,
-                    "Piece " + row.piece() + " holds no settings of a device",
-                    "Choose another one; see: holdfast pieces");
+                    "Backup " + row.piece() + " holds no settings of a device",
+                    "Choose another one; see: holdfast backups");
         }
         Identifier input =
                 JobPlanner.readOf(Identifier.parse(row.record().location()), row.piece());
@@ -335,7 +335,7 @@ public final class DeviceSettingsJobs {
             return children.getFirst();
         } catch (StoreException.Corrupt e) {
             throw new RemoteException.Unknown(
-                    "The storage's answer is no piece of settings: " + e.getMessage(), e);
+                    "The storage's answer is not a settings backup: " + e.getMessage(), e);
         }
     }
 

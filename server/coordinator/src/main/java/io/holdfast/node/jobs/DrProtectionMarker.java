@@ -157,7 +157,7 @@ public final class DrProtectionMarker {
             marks.written(job.id(), written.index());
             return true;
         } catch (RemoteException | ApiException e) {
-            LOG.debug("Piece of job {} is not protected yet: {}", job.id(), e.getMessage());
+            LOG.debug("Backup of job {} is not protected yet: {}", job.id(), e.getMessage());
             return false;
         }
     }
@@ -196,7 +196,7 @@ public final class DrProtectionMarker {
                         .filter(i -> !missing.get(i))
                         .forEach(i -> stored.add(asked.get(i)));
             } catch (RemoteException e) {
-                LOG.debug("No piece of storage {} is protected now: {}", storage, e.getMessage());
+                LOG.debug("No backup of storage {} is protected now: {}", storage, e.getMessage());
             }
         });
         return stored;

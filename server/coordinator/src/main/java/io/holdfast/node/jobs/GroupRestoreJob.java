@@ -180,7 +180,7 @@ public record GroupRestoreJob(UUID id, long version, Terms terms, Progress cours
             return ApiJson.read(text, type);
         } catch (JsonProcessingException e) {
             throw new IllegalStateException(
-                    "The record has a group restore that cannot be read", e);
+                    "The cluster state has a group restore that cannot be read", e);
         }
     }
 

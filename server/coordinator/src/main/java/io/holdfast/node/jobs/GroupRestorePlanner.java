@@ -78,7 +78,7 @@ public final class GroupRestorePlanner {
             Instant now)
             throws InvalidProtocolBufferException {
         List<TagRule> rules = plan.rules().stream().map(GroupRule::checked).toList();
-        require(plan.id().version() == 7, "its id is no UUID of version 7");
+        require(plan.id().version() == 7, "its id is not a UUID of version 7");
         require(plan.pieces().size() <= TagRule.MOST_REFERENCES, "it has too many references");
         require(
                 !rules.isEmpty() && rules.size() <= TagRule.MOST,
@@ -104,8 +104,10 @@ public final class GroupRestorePlanner {
                     signed.job().equals(plan.id())
                             && signed.rules().equals(rules)
                             && hasRoots(signed, pieces),
-                    "the signed order says something else");
-            require(signed.end().isAfter(now), "the signed order has lapsed; is your clock right?");
+                    "it does not match the signed request");
+            require(
+                    signed.end().isAfter(now),
+                    "the signed request has expired; is your clock right?");
             lapses = Collections.min(List.of(lapses, signed.end()));
         }
         List<Device> devices = devices(lookup, plan);
@@ -172,12 +174,12 @@ public final class GroupRestorePlanner {
                         .filter(c -> c.group().equals(plan.referenceGroup()));
         if (tag == null || client.isEmpty()) {
             throw refused(
-                    "piece "
+                    "backup "
                             + row.piece()
-                            + " is no backup of a device of group '"
+                            + " is not a backup of a device of group '"
                             + plan.referenceGroup()
                             + "'",
-                    "See: holdfast pieces");
+                    "See: holdfast backups");
         }
         // A thief of one reference would set all devices of its kind.
         boolean revoked = lookup.state().revokedSince().test(row.client(), row.backupTimeMicros());
@@ -251,11 +253,12 @@ public final class GroupRestorePlanner {
         Device device = new Device(client.id(), pads, DeviceResult.WAITING, "", 0, "");
         if (!client.view().isDevice()) {
             return device.with(
-                    DeviceResult.SKIPPED, "It is no device: its method is not 'settings'");
+                    DeviceResult.SKIPPED, "It is not a device: its method is not 'settings'");
         }
         return dryRun || !pads.isEmpty()
                 ? device
-                : device.with(DeviceResult.SKIPPED, "It had not joined when the order was signed");
+                : device.with(
+                        DeviceResult.SKIPPED, "It had not joined when the request was signed");
     }
 
     private static ApiException refused(String why, String next) {

@@ -149,7 +149,7 @@ public final class GroupRestorer implements Runnable {
             }
         } catch (ApiException e) {
             paces.clear(); // results may be lost, as with a leader
-            LOG.info("Group restores go on in the next round: {}", e.getMessage());
+            LOG.info("Group restores continue in the next round: {}", e.getMessage());
         } catch (InterruptedException e) {
             Thread.currentThread().interrupt();
         }
@@ -173,7 +173,7 @@ public final class GroupRestorer implements Runnable {
             end(
                     job,
                     lapsed
-                            ? "The order has lapsed before its turn"
+                            ? "The request expired before its turn"
                             : "The job was cancelled before its turn");
         } else if (job.state() == GroupState.RUNNING) {
             if (!paces.containsKey(job.id())) {
@@ -188,10 +188,7 @@ public final class GroupRestorer implements Runnable {
                                 now,
                                 Duration.ofSeconds(1),
                                 now.plusSeconds(job.terms().retrySeconds())));
-                LOG.info(
-                        "Group restore {} of {} devices is taken up",
-                        job.id(),
-                        job.terms().devices());
+                LOG.info("Group restore {} of {} devices started", job.id(), job.terms().devices());
             }
             passIfDue(now(job), Objects.requireNonNull(paces.get(job.id())));
         }

@@ -86,19 +86,19 @@ public final class JobDrainPlanner {
         }
         String target = Source.place(job.job().pairs().getFirst().output());
         if (Source.isNamed(target)) {
-            return by + "; no other job goes on with it. Order the restore to " + target + " again";
+            return by + "; it will not resume. Start the restore to " + target + " again";
         }
         String how =
                 JobPlanner.writesWholePiece(job.job())
                         ? ": holdfast restore "
-                                + JobPlanner.pieceOf(job.job()).map(UUID::toString).orElse("PIECE")
+                                + JobPlanner.pieceOf(job.job()).map(UUID::toString).orElse("BACKUP")
                                 + " --to CLIENT --target "
                                 + target
                         : " as before, with";
         return by
                 + "; the files that it had restored stay in "
                 + target
-                + ", and no other job goes on with it. Order it again"
+                + ", and it will not resume. Start it again"
                 + how
                 + " --overwrite changed"
                 + (JobPlanner.hasNumericOwners(job.job()) ? " --numeric-owners" : "");
@@ -112,15 +112,14 @@ public final class JobDrainPlanner {
         return job.message()
                 + job.continuedBy()
                         .map(id ->
-                                ". Goes on "
+                                ". Continues "
                                         + state.job(id)
                                                 .map(j -> "at " + j.epoch().site().word() + " ")
                                                 .orElse("")
                                         + "as job "
                                         + id)
                         .orElse(
-                                ". Goes on as another job as soon as a site is active at which its"
-                                        + " client is backed up");
+                                ". Continues as another job as soon as a site is active at which its client is backed up");
     }
 
     /** The checkpointed backups that go on now: no move is under way, and their client is here. */
@@ -196,15 +195,14 @@ public final class JobDrainPlanner {
                                 + job.id()
                                 + " of "
                                 + name
-                                + " is CHECKPOINTED, and goes on when its client is backed up at"
-                                + " the active site");
+                                + " is CHECKPOINTED, and continues when its client is backed up at the active site");
             } else if (running.isPresent()) {
                 all.add(
                         "Backup "
                                 + job.id()
                                 + " of "
                                 + name
-                                + " was CHECKPOINTED, and goes on as job "
+                                + " was CHECKPOINTED, and continues as job "
                                 + running.get());
             }
         }

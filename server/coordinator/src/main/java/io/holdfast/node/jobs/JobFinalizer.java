@@ -130,7 +130,7 @@ final class JobFinalizer {
                 refuse(
                         job,
                         (e instanceof RemoteException.Refused
-                                        ? "The catalog refused the piece: "
+                                        ? "The catalog refused the backup: "
                                         : "")
                                 + e.getMessage());
                 acknowledge(job);
@@ -250,7 +250,7 @@ final class JobFinalizer {
         try {
             header = WireCodec.chunkId(outcome.getPieceHeader());
         } catch (FormatException e) {
-            throw new FalseReport("The agent reports a piece without an id: " + e.getMessage());
+            throw new FalseReport("The agent reports a backup without an id: " + e.getMessage());
         }
         UUID piece = JobPlanner.pieceOf(job.job()).orElseThrow();
         long began = System.nanoTime();
@@ -273,7 +273,7 @@ final class JobFinalizer {
             }
             if (silent.isEmpty()) {
                 throw new FalseReport(
-                        "The agent reports piece "
+                        "The agent reports backup "
                                 + piece
                                 + " as complete, and the storage does not have it");
             }
@@ -315,7 +315,7 @@ final class JobFinalizer {
         if (found.header().part()) {
             // Collection lets parts go as soon as there is a later one.
             throw new FalseReport(
-                    "The agent reports piece " + piece + " as complete, and stored a part of it");
+                    "The agent reports backup " + piece + " as complete, and stored a part of it");
         }
         CatalogRecord record = found.header().record();
         if (record.piece().equals(piece)
@@ -324,9 +324,9 @@ final class JobFinalizer {
             return found;
         }
         throw new FalseReport(
-                "The agent reports piece "
+                "The agent reports backup "
                         + piece
-                        + " as complete, and names piece "
+                        + " as complete, and names backup "
                         + record.piece()
                         + " of client "
                         + AgentReportLimits.line(record.clientName()));
@@ -469,7 +469,7 @@ final class JobFinalizer {
         }
         journal.error(
                 job.id(),
-                AgentReportQuota.CUT + ": not all of its disks and sources are watched for");
+                AgentReportQuota.CUT + ": not all of its disks and sources are monitored");
         return few;
     }
 

@@ -365,7 +365,7 @@ public final class JobPlanner {
                 .map(site ->
                         ". Only site "
                                 + site.word()
-                                + " keeps this piece: its storage must be reachable")
+                                + " keeps this backup: its storage must be reachable")
                 .orElse("");
     }
 
@@ -544,11 +544,11 @@ public final class JobPlanner {
         } else if (!row.client().equals(reader.id())) {
             throw new ApiException(
                     ApiException.Kind.REFUSED,
-                    "Piece "
+                    "Backup "
                             + row.piece()
-                            + " is client "
+                            + " belongs to client "
                             + row.clientName()
-                            + "'s own: the agent of client "
+                            + ": the agent of client "
                             + reader.view().name()
                             + " has no key for it",
                     "Name the passphrase with --passphrase-file, or use client "
@@ -565,7 +565,7 @@ public final class JobPlanner {
                                 ApiException.Kind.REFUSED,
                                 "Client "
                                         + row.clientName()
-                                        + " of piece "
+                                        + " of backup "
                                         + row.piece()
                                         + " is gone, and with it the name of its domain key",
                                 "Create the client again under the same id"));
@@ -592,11 +592,8 @@ public final class JobPlanner {
                 .setMaxBytes(
                         ClientUploadQuota.of(lookup, client, job.openedMicros())
                                 .map(quota -> quota.left(client.view().name()))
-                                .orElse(
-                                        MAX_JOB_BYTES
-                                                + 4
-                                                        * newest)) // bounded numbers: see
-                                                                   // AgentReportLimits
+                                .orElse(MAX_JOB_BYTES + 4 * newest)) // bounded numbers: see
+                // AgentReportLimits
                 .setPiece(WireCodec.bytes(row.piece()))
                 .setFields(fields(row));
     }

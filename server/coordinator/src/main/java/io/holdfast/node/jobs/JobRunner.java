@@ -313,7 +313,7 @@ public final class JobRunner implements AutoCloseable {
         } catch (InterruptedException e) {
             LOG.info("Job {} is left to the next leader", id);
         } catch (RuntimeException e) {
-            LOG.error("Job {} cannot be brought to its end: {}", id, e.toString(), e);
+            LOG.error("Job {} cannot be completed: {}", id, e.toString(), e);
             giveUp(id, e);
         } finally {
             running.remove(id);
@@ -328,7 +328,7 @@ public final class JobRunner implements AutoCloseable {
             if (job.isPresent()) {
                 ends.refuse(
                         job.get(),
-                        "The server could not bring it to its end: "
+                        "The server could not complete the job: "
                                 + why
                                 + ". This is a bug in holdfast; the node's log says more");
                 return;
@@ -525,9 +525,10 @@ public final class JobRunner implements AutoCloseable {
 
     private void refuseOvertaken(JobRecord job, HigherEpoch e) throws InterruptedException {
         String message =
-                "The agent obeys an epoch that no node of the cluster knows: " + e.getMessage();
+                "The agent follows a failover that no node of the cluster knows of: "
+                        + e.getMessage();
         alarms.raise(ends.subject(job), SecurityAlarms.FOREIGN_EPOCH, message);
-        ends.refuse(job, message + ". Look at that machine; then install its agent anew");
+        ends.refuse(job, message + ". Check that machine, then reinstall its agent");
     }
 
     /**
@@ -548,8 +549,7 @@ public final class JobRunner implements AutoCloseable {
             return said;
         }
         String message =
-                "The agent says again that a planned move has stopped its backup, and there is"
-                        + " none";
+                "The agent keeps reporting that a switchover stopped its backup, but there is none";
         alarms.raise(ends.subject(job), SecurityAlarms.FALSE_REPORT, message);
         return said.toBuilder().setState(Outcome.State.FAILED).setMessage(message).build();
     }
@@ -608,8 +608,7 @@ public final class JobRunner implements AutoCloseable {
                         return outcome;
                     }
                     case EVENT_NOT_SET ->
-                            LOG.debug(
-                                    "Job {}: {} tells what is not known here", job.id(), endpoint);
+                            LOG.debug("Job {}: {} sent an unknown event", job.id(), endpoint);
                 }
             }
             throw new RemoteException.Unknown(

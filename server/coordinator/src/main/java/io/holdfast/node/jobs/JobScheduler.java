@@ -157,7 +157,7 @@ public final class JobScheduler {
                 lastScheduled(lookup, client).filter(job -> job.state() == JobState.OPEN);
         if (window.isEmpty() && before.isPresent()) {
             LOG.warn(
-                    "Scheduled backup of {} is left out: the one before, job {}, is not done",
+                    "Scheduled backup of {} is skipped: the previous one, job {}, is still running",
                     client.view().name(),
                     before.get().id());
             return;

@@ -324,7 +324,7 @@ record MissingSourceDetector(String source, Kind how, long before, long now) {
                                 + ", or most of it; "
                                 + backup.flatMap(b -> whole(state, b.client(), source))
                                         .map(j ->
-                                                "it is in piece "
+                                                "it is in backup "
                                                         + JobPlanner.pieceOf(j.job()).orElseThrow()
                                                         + " of "
                                                         + Moment.of(j.openedMicros()))
@@ -371,8 +371,8 @@ record MissingSourceDetector(String source, Kind how, long before, long now) {
                 if (Source.isNamed(source)) {
                     yield "Source "
                             + source
-                            + " has failed, and is not in this backup; the job's log says why. The"
-                            + " backups before stay";
+                            + " has failed, and is not in this backup; the job's"
+                            + " log says why. Earlier good backups are kept";
                 }
                 String others =
                         client.sources().stream()
@@ -381,25 +381,24 @@ record MissingSourceDetector(String source, Kind how, long before, long now) {
                                 .collect(Collectors.joining());
                 yield "Source "
                         + source
-                        + " is not there, or a symlink or device, and not in this backup. The backups before"
-                        + " stay. Mount it; if it has moved, or is gone for good, name all sources"
-                        + " that there are: holdfast client set "
+                        + " is missing, or a symlink or device, and not in this backup."
+                        + " Earlier good backups are kept. Mount it; if it has moved, or is"
+                        + " gone for good, update the list of sources: holdfast client set "
                         + client.name()
                         + (others.isEmpty() ? " --source PATH" : others);
             }
             case UNMOUNTED ->
                     "A disk was mounted at "
                             + quoted(AgentReportLimits.line(source))
-                            + " at the last good backup, and none is now: what is on it is not in this"
-                            + " backup. The backups before stay. Mount it; if that is right, say so"
-                            + " with: "
+                            + " at the last good backup, and none is now: its files are not in this backup."
+                            + " Earlier good backups are kept. Mount it; if this is intended, accept it with: "
                             + again;
             case HALF_RESTORED ->
                     "A restore into "
                             + quoted(AgentReportLimits.line(source))
-                            + " was interrupted, or still went on: this backup has what it had written so"
-                            + " far. The backups before stay. Repeat the restore, or remove what it left"
-                            + " there, whose names begin with .holdfast-";
+                            + " was interrupted, or still running: this backup has what it had"
+                            + " written so far. Earlier good backups are kept. Repeat the restore,"
+                            + " or remove what it left there, whose names begin with .holdfast-";
             case FILES -> few(now + " files", Long.toString(before), location, again);
             case BYTES -> few(Sizes.of(now), Sizes.of(before), location, again);
         };
@@ -412,7 +411,7 @@ record MissingSourceDetector(String source, Kind how, long before, long now) {
                 + " where the last good backup had "
                 + were
                 + (Source.isNamed(source) ? ": has it lost data?" : ": is a disk not mounted?")
-                + " The backups before stay. If that is right, say so with: "
+                + " Earlier good backups are kept. If this is intended, accept it with: "
                 + again;
     }
 

@@ -65,8 +65,8 @@ final class NamedSourcePlanner {
         }
         throw new ApiException(
                 ApiException.Kind.USAGE,
-                named.get() + " has no old place among the client's files",
-                "Restore its files to a new folder. Or bring back what it was: "
+                named.get() + " has no original location among the client's files",
+                "Restore its files to a new folder. Or restore it with its own method: "
                         + command(row, named.get()));
     }
 
@@ -166,7 +166,7 @@ final class NamedSourcePlanner {
         if (!readsDumpsOf(target.method(), method)) {
             throw new ApiException(
                     ApiException.Kind.USAGE,
-                    "%s of piece %s cannot be restored to %s: it is no backup of that method"
+                    "%s of backup %s cannot be restored to %s: it is not a backup of that method"
                             .formatted(source.orElse(path), row.piece(), target),
                     source.map(_ ->
                                     "Name a target that begins with "
@@ -191,7 +191,7 @@ final class NamedSourcePlanner {
             throw new ApiException(
                     ApiException.Kind.USAGE,
                     source.orElse(path) + " is restored as a whole",
-                    "Leave out the paths to include, or name a folder as the target");
+                    "Omit the paths to include, or name a folder as the target");
         }
     }
 
@@ -286,7 +286,7 @@ final class NamedSourcePlanner {
         return dumps.stream()
                 .findFirst()
                 .map(first ->
-                        "This has %s of %s. To bring back what was dumped: %s"
+                        "This has %s of %s. To load the dump: %s"
                                 .formatted(
                                         leftOut ? "nothing" : "only the dump's files",
                                         AgentReportLimits.line(String.join(", ", dumps)),

@@ -200,7 +200,7 @@ final class MethodPusher {
             return failed(
                     "Its agent is too old to take "
                             + title
-                            + "; install a newer one by hand, once");
+                            + "; install a newer one manually, once");
         }
         Optional<MethodRollout.Item> item = rollout.item(version, has.getPlatform());
         if (item.isEmpty()) {
@@ -225,7 +225,7 @@ final class MethodPusher {
             steps.add("Pushed " + title + ", " + Sizes.of(item.get().bytes()));
             steps.add(
                     "The agent has acknowledged it"
-                            + (reply.getRestarts() ? ", and starts anew" : ""));
+                            + (reply.getRestarts() ? ", and is restarting" : ""));
             if (reply.getRestarts()) {
                 awaitRestart(true);
                 steps.add("Asked again: " + answer());

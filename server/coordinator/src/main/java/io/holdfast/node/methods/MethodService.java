@@ -349,7 +349,7 @@ public final class MethodService implements MethodApi, JobRunner.Preparation, Au
                 } catch (InterruptedException e) {
                     return;
                 } catch (Exception e) {
-                    LOG.warn("Methods are not looked after: {}", e.toString());
+                    LOG.warn("Method maintenance failed: {}", e.toString());
                 }
             }
         });
@@ -472,8 +472,8 @@ public final class MethodService implements MethodApi, JobRunner.Preparation, Au
         } catch (IOException e) {
             throw new ApiException(
                     ApiException.Kind.FAILED,
-                    "Node " + node + " cannot keep the package: " + e,
-                    "Look at its disk, then repeat it");
+                    "Node " + node + " cannot save the package: " + e,
+                    "Check its disk, then repeat it");
         }
     }
 
@@ -517,7 +517,7 @@ public final class MethodService implements MethodApi, JobRunner.Preparation, Au
         } catch (InterruptedException e) {
             Thread.currentThread().interrupt();
             throw new ApiException(
-                    ApiException.Kind.UNKNOWN, "Node " + node + " stops", "Repeat it");
+                    ApiException.Kind.UNKNOWN, "Node " + node + " is stopping", "Repeat it");
         }
     }
 

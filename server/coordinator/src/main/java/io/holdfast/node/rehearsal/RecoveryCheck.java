@@ -55,11 +55,13 @@ final class RecoveryCheck {
             run.problem(
                     "The store of node "
                             + node.node()
-                            + " has no copy of the record: nothing could be recovered from it alone");
+                            + " has no copy of the cluster state: nothing could be recovered from it alone");
             return;
         }
         String rows = rows(copy.get().tail().materialize(), node.site(), sandbox, run);
-        run.step("recovery", "MBR, the store's record of " + copy.get().written() + ", " + rows);
+        run.step(
+                "recovery",
+                "MBR, the store's cluster state of " + copy.get().written() + ", " + rows);
     }
 
     /** Tells the run when the store, by this copy of the record, gives less than the catalog has. @return what it gives, for people */

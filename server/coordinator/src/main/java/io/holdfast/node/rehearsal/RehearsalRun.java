@@ -161,7 +161,7 @@ final class RehearsalRun {
                         sandbox.catalog().status().pieces(),
                         protectedJobs.size(),
                         before.atRisk().size());
-        step("snapshot", "log entry " + snapshot.entries() + ", " + snapshot.pieces() + " pieces");
+        step("snapshot", "log entry " + snapshot.entries() + ", " + snapshot.pieces() + " backups");
 
         commandNanos = System.nanoTime();
         SandboxFailover site = new SandboxFailover(sandbox.place(), config, this::step);
@@ -186,7 +186,7 @@ final class RehearsalRun {
                 gap(
                         chosen.size()
                                 - samples.size()
-                                + " data pieces were not sampled: "
+                                + " backups were not sampled: "
                                 + LIMIT.toMinutes()
                                 + " minutes had passed");
                 break;
@@ -194,14 +194,14 @@ final class RehearsalRun {
             samples.add(sample(sandbox, lookup, context, row));
         }
         allSamples = samples.isEmpty() ? null : sinceCommand();
-        step("samples", samples.size() + " data pieces");
+        step("samples", samples.size() + " backups");
         if (samples.isEmpty()) {
             gap(
                     pieces == 0
-                            ? "No data piece was sampled: --pieces 0"
+                            ? "No backup was sampled: --pieces 0"
                             : whole.isEmpty()
-                                    ? "No data piece was sampled: none is protected yet"
-                                    : "No data piece was sampled: the clients of all were revoked since");
+                                    ? "No backup was sampled: none is protected yet"
+                                    : "No backup was sampled: the clients of all were revoked since");
         }
     }
 
@@ -274,9 +274,13 @@ final class RehearsalRun {
                     suspended.isPresent() ? "SUSPENDED" : refused.isEmpty() ? "GOES_ON" : "REFUSED";
             Endpoint at = answering.get(client.id());
             if (critical && !fate.equals("GOES_ON")) {
-                problem("Critical client " + client.view().name() + " would not go on: " + reason);
+                problem(
+                        "Critical client "
+                                + client.view().name()
+                                + " would not continue: "
+                                + reason);
             } else if (fate.equals("REFUSED")) {
-                gap("Client " + client.view().name() + " would not go on: " + reason);
+                gap("Client " + client.view().name() + " would not continue: " + reason);
             } else if (fate.equals("GOES_ON") && at == null) {
                 gap(
                         "The agent of client "
@@ -335,14 +339,14 @@ final class RehearsalRun {
             if (row.isEmpty()) {
                 if (!isForgotten(production, piece)) {
                     problem(
-                            "Data piece "
+                            "Backup "
                                     + piece
                                     + " is shown as protected, and the catalog here lacks it."
                                     + " See: holdfast catalog rebuild --help");
                 }
             } else if (!sandbox.view().holds(row.get().row().header())) {
                 problem(
-                        "Data piece "
+                        "Backup "
                                 + piece
                                 + " is shown as protected, and the storage here lacks it");
             } else {
@@ -407,9 +411,9 @@ final class RehearsalRun {
             sandbox.requireGoingOn();
         }
         gap(
-                "Data piece "
+                "Backup "
                         + row.piece()
-                        + " was not restored but checked frame by frame, without its key: "
+                        + " was not restored but checked chunk by chunk, without its key: "
                         + why);
         return framed(sandbox, row);
     }
@@ -523,7 +527,7 @@ final class RehearsalRun {
         List<String> kept = wrong.stream().limit(most).map(AgentReportLimits::line).toList();
         kept.forEach(p ->
                 problem(
-                        "Data piece "
+                        "Backup "
                                 + row.piece()
                                 + " of client "
                                 + row.record().clientName()
@@ -554,7 +558,7 @@ final class RehearsalRun {
                         sandbox, row.header(), System.nanoTime() + share().toNanos());
         if (!found.whole()) {
             gap(
-                    "Data piece "
+                    "Backup "
                             + row.piece()
                             + " is checked in part: its share of "
                             + LIMIT.toMinutes()

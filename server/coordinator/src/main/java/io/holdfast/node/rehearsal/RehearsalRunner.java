@@ -128,7 +128,7 @@ public final class RehearsalRunner implements AutoCloseable {
     private synchronized void begin() {
         if (closed || running) {
             throw refused(
-                    closed ? "this node stops" : "another rehearsal is under way",
+                    closed ? "this node is stopping" : "another rehearsal is in progress",
                     "Try again when it has ended");
         }
         running = true;
@@ -163,8 +163,8 @@ public final class RehearsalRunner implements AutoCloseable {
                         .orElseThrow(() ->
                                 refused(
                                         "it has no certificate of role rehearsal",
-                                        "Name its folder with rehearsalIdentity in node.yml, and"
-                                                + " enrol the node anew: holdfast node enrol "
+                                        "Name its folder with rehearsalIdentity in node.yml,"
+                                                + " and enrol the node again: holdfast node enrol "
                                                 + config.node()));
         try {
             TlsMaterial tls = TlsMaterial.load(identity);
@@ -174,7 +174,7 @@ public final class RehearsalRunner implements AutoCloseable {
             }
             return tls;
         } catch (IOException e) {
-            throw refused(String.valueOf(e.getMessage()), "Enrol it anew");
+            throw refused(String.valueOf(e.getMessage()), "Re-enrol it");
         }
     }
 
@@ -230,7 +230,7 @@ public final class RehearsalRunner implements AutoCloseable {
         } catch (InterruptedException e) {
             throw new ApiException(
                     ApiException.Kind.UNAVAILABLE,
-                    "The rehearsal was stopped, its sandbox is removed: this node ends",
+                    "The rehearsal was stopped, its sandbox is removed: this node is stopping",
                     "Start it again when the node runs");
         } catch (IOException | CatalogException | RuntimeException e) {
             LOG.warn("Rehearsal {} ended early", id, e);

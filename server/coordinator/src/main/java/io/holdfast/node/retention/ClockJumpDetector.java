@@ -119,10 +119,7 @@ public final class ClockJumpDetector implements AutoCloseable {
                             Long.parseLong(words[2]),
                             Long.parseLong(words[3])));
         } catch (IOException | NumberFormatException e) {
-            LOG.warn(
-                    "Cannot read {}, so the present time is taken for right: {}",
-                    file,
-                    e.toString());
+            LOG.warn("Cannot read {}, so the present time is trusted: {}", file, e.toString());
             return Optional.empty();
         }
     }

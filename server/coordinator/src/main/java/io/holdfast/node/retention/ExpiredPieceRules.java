@@ -25,7 +25,7 @@ record ExpiredPieceRules(boolean stays, String kind) {
     static ExpiredPieceRules of(ExpiredPiece expiry, Site site, Known known) {
         if (!expiry.isAt(site)) {
             throw new IllegalArgumentException(
-                    "piece " + expiry.piece() + " has not expired at " + site.word());
+                    "backup " + expiry.piece() + " has not expired at " + site.word());
         }
         if (!known.lasting()) {
             return stays("expired, but the other site has not acknowledged it");
@@ -33,7 +33,7 @@ record ExpiredPieceRules(boolean stays, String kind) {
         if (expiry.isEverywhere()) {
             return known.buried()
                     ? goes("expired")
-                    : stays("expired, but the site's catalog has no tombstone yet");
+                    : stays("expired, but the site's catalog has not recorded that yet");
         }
         String keeper = "site " + site.peer().word();
         if (known.onHold()) {
@@ -44,7 +44,7 @@ record ExpiredPieceRules(boolean stays, String kind) {
                 : stays(
                         "expired at this site, but the store of "
                                 + keeper
-                                + " was not seen to hold it");
+                                + " is not confirmed to hold it");
     }
 
     private static ExpiredPieceRules stays(String kind) {

@@ -124,7 +124,7 @@ public final class GcCoordinator {
         } catch (InterruptedException e) {
             Thread.currentThread().interrupt();
         } catch (ApiException e) {
-            LOG.info("The collection goes on later: {}", e.getMessage());
+            LOG.info("Garbage collection is postponed: {}", e.getMessage());
         }
     }
 
@@ -202,7 +202,7 @@ public final class GcCoordinator {
             Thread.currentThread().interrupt();
             throw new ApiException(
                     ApiException.Kind.UNKNOWN,
-                    "Interrupted while the stores were collected",
+                    "Interrupted during garbage collection",
                     "See: holdfast gc status");
         }
     }
@@ -538,7 +538,7 @@ public final class GcCoordinator {
             throw new ApiException(
                     ApiException.Kind.REFUSED,
                     "Refused to abandon site " + lost.word() + ": a node of it answers",
-                    "Only a site that is lost for good is abandoned; see: holdfast status",
+                    "Only a site that is permanently lost is abandoned; see: holdfast status",
                     log.state().epoch().toString(),
                     null,
                     null);
@@ -577,7 +577,7 @@ public final class GcCoordinator {
             throw new ApiException(
                     ApiException.Kind.UNAVAILABLE,
                     "Interrupted",
-                    "Ask again: holdfast gc --dry-run");
+                    "Try again: holdfast gc --dry-run");
         }
     }
 }

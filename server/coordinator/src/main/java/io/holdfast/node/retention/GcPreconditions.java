@@ -44,21 +44,20 @@ final class GcPreconditions {
         String role = role(state, store);
         Set<String> pins = new TreeSet<>();
         if (state.draining().isPresent()) {
-            pins.add("a switchover under way");
+            pins.add("a switchover in progress");
         }
         if (state.repl().mode() == ReplicationStatus.Mode.CATCHUP && !alone) {
             pins.add("the other site, which receives what it lacks");
         }
         state.storageMoves().stream()
                 .filter(FailedOverStorage::isActive)
-                .forEach(m -> pins.add("the healing of storage " + m.storage()));
+                .forEach(m -> pins.add("the repair of storage " + m.storage()));
         state.reports().stream()
                 .filter(DivergenceReport::isOpen)
                 .forEach(r ->
                         pins.add(
-                                "the report of the return of site "
-                                        + r.epoch().site().word()
-                                        + ", which is not signed"));
+                                "the unsigned reconciliation report of site "
+                                        + r.epoch().site().word()));
         return GcStanding.newBuilder()
                 .setSettled(role.equals("ACTIVE") || role.equals("STANDBY"))
                 .setRole(role)
@@ -100,7 +99,7 @@ final class GcPreconditions {
             if (!node.description()
                     .flatMap(NodeDescription::epoch)
                     .equals(Optional.of(state.epoch()))) {
-                return "STANDBY of an older epoch";
+                return "STANDBY, and behind the last failover";
             }
         }
         return "STANDBY";
@@ -121,7 +120,10 @@ final class GcPreconditions {
     static List<String> freezes(GcStanding standing, CollectorStatusReply status) {
         List<String> reasons = new ArrayList<>();
         if (!standing.getSettled()) {
-            reasons.add("the site is " + standing.getRole() + " and not settled in this epoch");
+            reasons.add(
+                    "the site is "
+                            + standing.getRole()
+                            + " and has not settled since the last failover");
         }
         if (standing.getOutOfSyncMillis() > status.getGraceMillis()) {
             reasons.add(
@@ -130,7 +132,7 @@ final class GcPreconditions {
                             + " s");
         }
         if (standing.getForced()) {
-            reasons.add("the epoch was forced and the other site is not reconciled");
+            reasons.add("the failover was forced and the other site is not reconciled");
         }
         Set<String> pins = new TreeSet<>(standing.getPinsList());
         pins.addAll(status.getPinsList());

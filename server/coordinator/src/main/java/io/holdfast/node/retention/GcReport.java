@@ -84,14 +84,13 @@ final class GcReport {
         if (kept >= ClusterState.MAX_KEPT_ELSEWHERE) {
             waits.add(
                     kept
-                            + " pieces are kept by one site alone, the most there may be: others"
-                            + " stay at both sites");
+                            + " backups are kept by one site alone, the maximum: others stay at both sites");
         }
         int nowhere = holdings.nowhere();
         if (nowhere > 0) {
             waits.add(
                     nowhere
-                            + (nowhere == 1 ? " piece is" : " pieces are")
+                            + (nowhere == 1 ? " backup is" : " backups are")
                             + " to be kept by one site alone, and no store has"
                             + (nowhere == 1 ? " it" : " them")
                             + ": look for a storage that lost its disk (holdfast storage list)");

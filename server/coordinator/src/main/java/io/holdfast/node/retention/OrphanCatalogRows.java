@@ -83,11 +83,14 @@ final class OrphanCatalogRows {
                     log.submit(new StateCommand.PieceRecovered(job, log.lineage()));
                 } else {
                     LOG.warn(
-                            "Piece {} is listed, and not in its store. See: holdfast expire --help",
+                            "Backup {} is listed, and not in its store. See: holdfast expire --help",
                             job.row().orElseThrow().piece());
                 }
             } catch (RemoteException | ApiException e) {
-                LOG.info("The piece of job {} is taken in later: {}", job.id(), e.getMessage());
+                LOG.info(
+                        "The backup of job {} will be registered later: {}",
+                        job.id(),
+                        e.getMessage());
             }
         }
     }

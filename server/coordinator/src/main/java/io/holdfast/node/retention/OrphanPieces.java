@@ -71,7 +71,7 @@ final class OrphanPieces {
                 }
             } catch (IOException e) {
                 LOG.warn(
-                        "The pieces at {} are not looked at: {}", store.endpoint(), e.getMessage());
+                        "The backups at {} were not checked: {}", store.endpoint(), e.getMessage());
                 if (active) {
                     elsewhere.clear();
                 }
@@ -144,7 +144,7 @@ final class OrphanPieces {
                 }
             }
         } catch (ApiException e) {
-            LOG.info("Pieces that no catalog listed end later: {}", e.getMessage());
+            LOG.info("Backups that no catalog listed will expire later: {}", e.getMessage());
         }
         // The questions took time, in which one may have been taken back.
         ClusterState now = log.state();

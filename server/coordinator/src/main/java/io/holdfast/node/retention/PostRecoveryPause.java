@@ -30,6 +30,6 @@ final class PostRecoveryPause {
                         verdict.waits(
                                 "the cluster was recovered from a store; nothing expires before "
                                         + Moment.of(until),
-                                "the cluster was recovered lately"));
+                                "the cluster was recovered recently"));
     }
 }

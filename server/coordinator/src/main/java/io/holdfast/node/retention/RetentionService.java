@@ -218,8 +218,8 @@ public final class RetentionService {
                             + Moment.of(changed)
                             + "; it expires from "
                             + Moment.of(settled)
-                            + " on, unless that is taken back",
-                    "its policy was changed lately");
+                            + " on, unless that is undone",
+                    "its policy was changed recently");
         }
         return verdict;
     }
@@ -364,7 +364,7 @@ public final class RetentionService {
             List<StateCommand.Expiring> some = there.subList(0, Math.clamp(room, 0, there.size()));
             if (some.size() < there.size()) {
                 LOG.warn(
-                        "{} data pieces stay at site {}: at most {} may be kept by one site alone",
+                        "{} backups stay at site {}: at most {} may be kept by one site alone",
                         there.size() - some.size(),
                         site.word(),
                         ClusterState.MAX_KEPT_ELSEWHERE);
@@ -387,7 +387,7 @@ public final class RetentionService {
         submit(due, "retention", onlyAt);
         if (!due.isEmpty()) {
             LOG.info(
-                    "Retention expires {} data pieces{}",
+                    "Retention expires {} backups{}",
                     due.size(),
                     onlyAt.map(s -> " at " + s.word()).orElse(""));
         }
@@ -445,9 +445,9 @@ public final class RetentionService {
     static String reason(Optional<PendingExpiry> ending, String ruled) {
         return ending.map(e ->
                         e.reason()
-                                + "; it ends at "
+                                + "; it expires at "
                                 + Moment.of(e.dueMicros())
-                                + ", unless that is taken back")
+                                + ", unless that is undone")
                 .orElse(ruled);
     }
 
@@ -467,17 +467,17 @@ public final class RetentionService {
         StateQueries lookup = StateQueries.in(log.state());
         String reason = Optional.ofNullable(request.reason()).orElse("");
         List<StateCommand.Expiring> pieces = new ArrayList<>();
-        String why = "expired by name" + (reason.isEmpty() ? "" : ": " + reason);
+        String why = "expired manually" + (reason.isEmpty() ? "" : ": " + reason);
         for (UUID piece : request.pieces()) {
             CatalogRow row = row(lookup, piece);
             if (nowMicros() < lockedUntil(row.record())) {
                 throw new ApiException(
                         ApiException.Kind.REFUSED,
-                        "Refused to expire piece "
+                        "Refused to expire backup "
                                 + piece
                                 + ": it is locked until "
                                 + Moment.of(lockedUntil(row.record())),
-                        "Nobody can end it before");
+                        "It cannot be expired before then");
             }
             pieces.add(expiring(row, why));
         }
@@ -498,10 +498,10 @@ public final class RetentionService {
         if (pieces.isEmpty()) {
             throw new ApiException(
                     ApiException.Kind.NOT_FOUND,
-                    "No store that answers has a piece of client "
+                    "No store that answers has a backup of client "
                             + client
-                            + " that no catalog lists, and that can be ended",
-                    "What a lock or a hold keeps, stays. What is ended already: holdfast undelete. Listed ones are ended by name: holdfast pieces");
+                            + " that no catalog lists, and that can be expired",
+                    "Locked and held backups are kept. Already expired: holdfast undelete. Expire listed ones by id: holdfast backups");
         }
         String who = who(request.operator());
         log.submit(
@@ -557,11 +557,11 @@ public final class RetentionService {
                 lookup.state().holds().stream().filter(h -> h.id().equals(ending.id())).findFirst();
         String what =
                 ending.piece()
-                        .map(p -> "data piece of " + name(lookup, p.client()))
+                        .map(p -> "backup of " + name(lookup, p.client()))
                         .or(() ->
                                 hold.flatMap(LegalHold::client)
                                         .map(c -> "hold on client " + name(lookup, c)))
-                        .or(() -> hold.flatMap(LegalHold::piece).map(p -> "hold on piece " + p))
+                        .or(() -> hold.flatMap(LegalHold::piece).map(p -> "hold on backup " + p))
                         .orElse("hold");
         return new EndingView(
                 ending.id(),
@@ -601,9 +601,9 @@ public final class RetentionService {
         }
         throw new ApiException(
                 ApiException.Kind.NOT_FOUND,
-                "No catalog knows a data piece " + piece,
-                "See the pieces with: holdfast pieces. Where a catalog has lost rows:"
-                        + " holdfast catalog rebuild --help");
+                "No catalog knows a backup " + piece,
+                "See the backups with: holdfast backups. Where a"
+                        + " catalog has lost rows: holdfast catalog rebuild --help");
     }
 
     private static String who(@org.jspecify.annotations.Nullable String operator) {
@@ -621,7 +621,7 @@ public final class RetentionService {
         if ((request.piece() == null) == (request.client() == null)) {
             throw new ApiException(
                     ApiException.Kind.USAGE,
-                    "A hold names a data piece or a client, one of the two",
+                    "A hold needs either a backup or a client",
                     "See: holdfast hold add --help");
         }
         StateQueries lookup = StateQueries.in(log.state());

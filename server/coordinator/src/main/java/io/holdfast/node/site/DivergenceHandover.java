@@ -56,7 +56,7 @@ final class DivergenceHandover {
         if (!mine.offered().isEmpty()) {
             RecoveredJobs recovered = client.recover(epoch, tail.lineage(), mine.offered());
             LOG.info(
-                    "Offered {} data pieces of lineage {}: {} merged, {} known",
+                    "Offered {} backups of lineage {}: {} merged, {} known",
                     mine.offered().size(),
                     tail.lineage(),
                     recovered.merged().size(),

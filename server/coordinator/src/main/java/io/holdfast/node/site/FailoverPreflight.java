@@ -116,16 +116,16 @@ final class FailoverPreflight {
                             + host
                             + " under site "
                             + site.word()
-                            + ": only a node whose own address stands there may take over. Correct"
-                            + " the node's configuration, or the MBR");
+                            + ": only a node whose own address is listed there may"
+                            + " take over. Correct the node's configuration, or the MBR");
         }
         if (state.config().leaves()) {
-            return Optional.of("This site is removed from the cluster, and takes over no more");
+            return Optional.of(
+                    "This site is removed from the cluster, and can no longer take over");
         }
         if (!log.state().isSeeded()) {
             return Optional.of(
-                    "This node has never received the cluster's record: there is nothing to take"
-                            + " over");
+                    "This node has never received the cluster state: there is nothing to take over");
         }
         return switch (state.role()) {
             case STANDBY, AWAIT_CONFIRM, FENCED, RECONCILING -> Optional.empty();
@@ -162,15 +162,14 @@ final class FailoverPreflight {
                     Optional.of(
                             "This site is "
                                     + state.role()
-                                    + " below epoch "
+                                    + " and behind failover "
                                     + state.promise()
-                                    + ". Let it join the active site. If that is lost for good,"
-                                    + " --force goes on from what this site has; what only the"
-                                    + " other one acknowledged is missing until it returns");
+                                    + ". Let it join the active site. If that is permanently lost, --force continues from"
+                                    + " what this site has; what only the other one acknowledged is missing until it returns");
             case DRAINING ->
                     Optional.of(
-                            "This site hands over to the other one. If that is lost, --force takes"
-                                    + " the switchover back in a new epoch");
+                            "This site hands over to the other one. If that"
+                                    + " is lost, --force rolls the switchover back");
             case BOOT, AWAIT_CONFIRM, STANDBY, ACTIVE, SEALING, PROMOTING, WITNESS ->
                     Optional.empty();
         };

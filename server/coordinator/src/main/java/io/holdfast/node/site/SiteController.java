@@ -310,7 +310,7 @@ public final class SiteController implements AutoCloseable {
             return decided(answer, 1, "no answer");
         } catch (IOException e) {
             throw new SubmitException.Unavailable(
-                    "This node is no witness in question " + question + ".", e);
+                    "This node is not a witness in question " + question + ".", e);
         } finally {
             witnessed.remove(number);
         }
@@ -537,7 +537,7 @@ public final class SiteController implements AutoCloseable {
                     try {
                         post(step.done() ? done : new SiteEvent.BarrierTimeout());
                     } catch (RuntimeException e) {
-                        LOG.warn("The planned move to {} is given up", epoch, e);
+                        LOG.warn("The switchover to {} is given up", epoch, e);
                         operations.failed(what, e);
                         post(new SiteEvent.BarrierTimeout());
                     }
@@ -625,7 +625,7 @@ public final class SiteController implements AutoCloseable {
                 operations.handOver(epoch, kind, coordinator);
                 return;
             } catch (IOException e) {
-                LOG.info("The handover to {} goes on: {}", epoch, e.getMessage());
+                LOG.info("The handover to {} continues: {}", epoch, e.getMessage());
             } catch (ApiException e) {
                 throwUnlessLater(e);
             }
@@ -644,7 +644,7 @@ public final class SiteController implements AutoCloseable {
                     try {
                         operations.takeBack(epoch, parent, coordinator);
                     } catch (RuntimeException e) {
-                        LOG.info("The switchover is not taken back: {}", e.getMessage());
+                        LOG.info("The switchover is not rolled back: {}", e.getMessage());
                     } finally {
                         takingBack.set(false);
                     }
@@ -703,7 +703,7 @@ public final class SiteController implements AutoCloseable {
                 post(new SiteEvent.ReconcileDone(epoch));
                 return;
             } catch (IOException | RuntimeException e) {
-                LOG.info("Reconciling goes on: {}", e.getMessage());
+                LOG.info("Reconciling continues: {}", e.getMessage());
                 problem = "reconcile: " + e.getMessage();
                 Thread.sleep(ROUND);
             }

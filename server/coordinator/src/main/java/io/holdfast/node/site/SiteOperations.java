@@ -193,9 +193,10 @@ public final class SiteOperations {
                     .start(() -> {
                         try {
                             FailoverView done = failover(wish);
-                            LOG.warn("Goes on alone in epoch {}: {}", done.epoch(), wish.reason());
+                            LOG.warn(
+                                    "Continues alone in epoch {}: {}", done.epoch(), wish.reason());
                         } catch (ApiException e) {
-                            LOG.info("Does not go on alone yet: {}", e.getMessage());
+                            LOG.info("Does not continue alone yet: {}", e.getMessage());
                         }
                     });
         }
@@ -232,10 +233,10 @@ public final class SiteOperations {
                 return now;
             }
             if (takesBack) {
-                fail(now, refusal("it was taken back by a forced failover"));
+                fail(now, refusal("it was rolled back by a forced failover"));
                 return begun(operation, reason, operator, limits);
             }
-            throw refusal("another change of the active site is under way (" + now.reason + ")");
+            throw refusal("another change of the active site is in progress (" + now.reason + ")");
         }
         return begun(operation, reason, operator, limits);
     }
@@ -297,21 +298,21 @@ public final class SiteOperations {
         return switch (command.done.state()) {
             case RUNNING ->
                     state.attempt().map(SiteState.Attempt::stage).map(s -> words(s)).orElse("");
-            case SUCCESS -> "waits until the new epoch is served";
+            case SUCCESS -> "waits until the new active site is ready";
             case FAILED, CANCELLED -> "";
         };
     }
 
     private static String words(SiteState.Stage stage) {
         return switch (stage) {
-            case PROMISES, SEAL -> "collects promises";
+            case PROMISES, SEAL -> "collects votes";
             case TAILS -> "reads the logs";
-            case LINEAGE -> "opens the lineage";
-            case COMMIT, TAKEOVER, HANDOVER -> "commits the change of epoch";
+            case LINEAGE -> "opens the cluster state";
+            case COMMIT, TAKEOVER, HANDOVER -> "commits the change of active site";
             case WITNESS -> "asks the witness";
             case LEASE -> "waits until the old leader's lease is over";
             case JOBS -> "waits until no job runs";
-            case BARRIER -> "waits until the other site is level";
+            case BARRIER -> "waits until the other site is in sync";
         };
     }
 
@@ -364,8 +365,7 @@ public final class SiteOperations {
                     now,
                     new ApiException(
                             ApiException.Kind.UNKNOWN,
-                            "The switchover did not get on: the record decides which site is active"
-                                    + " next",
+                            "The switchover stalled: the cluster state decides which site becomes active",
                             "See: holdfast status"));
             return;
         }
@@ -374,13 +374,13 @@ public final class SiteOperations {
             return;
         }
         switch (after.role()) {
-            case SEALING -> now.step("seal", "collects promises for the new epoch");
+            case SEALING -> now.step("seal", "collects votes for the failover");
             case PROMOTING ->
                     now.step(
                             before.role() == SiteRole.SEALING ? "promises" : "lease",
                             before.role() == SiteRole.SEALING
                                     ? "durable on a quorum: " + promises(after)
-                                    : "waits until that of the old leader is over");
+                                    : "waits for the old leader's lease to expire");
             case ACTIVE -> {
                 boolean taken =
                         before.role() == SiteRole.PROMOTING
@@ -398,18 +398,18 @@ public final class SiteOperations {
     }
 
     private String notLevel(RunningSiteSwitch now) {
-        return "the other site did not draw level within "
+        return "the other site did not catch up within "
                 + now.limits.barrier().toSeconds()
-                + " s; the switchover is taken back, and epoch "
+                + " s; the switchover is rolled back, and epoch "
                 + now.from
-                + " goes on"
+                + " continues"
                 + (now.stopped.isEmpty()
                         ? ""
                         : ", with a new job for each that was checkpointed ("
                                 + now.stopped.size()
                                 + ")")
-                + ". Heal the way to the other site, or let the line carry the rest, then run"
-                + " switchover again; --barrier waits longer."
+                + ". Repair the WAN link, or wait for replication to finish,"
+                + " then run switchover again; --barrier waits longer."
                 + SwitchoverDrain.waitsFor(log.state());
     }
 
@@ -614,14 +614,13 @@ public final class SiteOperations {
     /** Takes the move back, as long as this node leads; the command ends when that is done. */
     void abortDrain(Epoch epoch) throws InterruptedException {
         RunningSiteSwitch now = current();
-        StateCommand abort =
-                new StateCommand.SwitchAbort("it was not drained, or not level, in time");
+        StateCommand abort = new StateCommand.SwitchAbort("it did not drain or catch up in time");
         UUID operation = UUID.randomUUID();
         try {
             while (!submitted(abort, operation) && log.leads()) {
                 Thread.sleep(LOOK);
             }
-            step("abort", "goes on in epoch " + epoch);
+            step("abort", "continues in epoch " + epoch);
         } finally {
             if (now != null && !now.done.isDone()) {
                 fail(now, refusal(now.gaveUp == null ? notLevel(now) : now.gaveUp));
@@ -666,7 +665,8 @@ public final class SiteOperations {
                 break; // it applied the entry and went on before its acknowledgement was heard
             }
             if (!log.leads()) {
-                throw new IOException("this node leads no more; the next leader goes on");
+                throw new IOException(
+                        "this node is no longer the leader; the next leader continues");
             }
         }
         step("epoch change", epoch + " committed, and at site " + epoch.site().word());

@@ -324,7 +324,8 @@ public final class SiteSwitchSteps implements SiteDependencies.Steps {
         return LogTail.newest(mine)
                 .orElseThrow(() ->
                         new SubmitException.Unavailable(
-                                "Node " + self + " has no lineage's record whole.", null));
+                                "Node " + self + " has no complete copy of the cluster state.",
+                                null));
     }
 
     /** The tail that wins of those that were read for an epoch; empty when none was, or it is seeded. */
@@ -444,7 +445,7 @@ public final class SiteSwitchSteps implements SiteDependencies.Steps {
                         file,
                         folder.resolve("reopened-" + lineage),
                         StandardCopyOption.REPLACE_EXISTING);
-                LOG.info("Lineage {} goes on here with the log that was closed", lineage);
+                LOG.info("Lineage {} continues here with the log that was closed", lineage);
             }
         }
     }
@@ -520,7 +521,7 @@ public final class SiteSwitchSteps implements SiteDependencies.Steps {
                 if (System.nanoTime() > deadline) {
                     throw e;
                 }
-                LOG.info("Seeding {} goes on: {}", lineage, e.getMessage());
+                LOG.info("Seeding {} continues: {}", lineage, e.getMessage());
                 Thread.sleep(RETRY);
             }
         }

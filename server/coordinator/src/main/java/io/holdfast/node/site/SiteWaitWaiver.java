@@ -28,6 +28,7 @@ record SiteWaitWaiver(String who, String why) {
         StateCommand.EpochChange taken = state.epochs().getLast().change();
         return Optional.of(
                 new SiteWaitWaiver(
-                        taken.operator(), other + " was given up, and has not been level since"));
+                        taken.operator(),
+                        other + " was abandoned, and has not been in sync since"));
     }
 }

@@ -43,8 +43,7 @@ public final class SwitchoverDrain {
     private static final int MOST_NAMED = 100;
 
     private static final String TAKEN_BACK =
-            "the record does not wait for this switchover any more: another leader has taken it"
-                    + " back. Run switchover again";
+            "another leader has rolled this switchover back. Run switchover again";
 
     private final String self;
     private final ClusterStateStore log;
@@ -138,7 +137,7 @@ public final class SwitchoverDrain {
             return;
         }
         int count = note(now, stops);
-        step.accept("checkpoint", count + (count == 1 ? " backup" : " backups") + " will go on");
+        step.accept("checkpoint", count + (count == 1 ? " backup" : " backups") + " will continue");
     }
 
     /** Which of the jobs that were asked another will go on with: some end by themselves. */
@@ -205,8 +204,8 @@ public final class SwitchoverDrain {
                                             + " "
                                             + answers.getOrDefault(j.id(), "does not answer"))
                             .collect(Collectors.joining("; "))
-                    + ". The switchover is taken back. Mend the agent or cancel the job, then run"
-                    + " switchover again";
+                    + ". The switchover is rolled back. Repair the agent"
+                    + " or cancel the job, then run switchover again";
         }
     }
 
@@ -227,11 +226,11 @@ public final class SwitchoverDrain {
     static String waitsFor(ClusterState state) {
         List<JobRecord> awaited = state.awaitedPieces();
         if (!awaited.isEmpty()) {
-            return " Pieces not there: " + lacking(awaited) + ". " + AwaitedPieces.ADVICE;
+            return " Backups not there: " + lacking(awaited) + ". " + AwaitedPieces.ADVICE;
         }
         return state.unprotectedPieces().isEmpty()
                 ? ""
-                : " Pieces of revoked clients count only while a node is silent or not upgraded: "
+                : " Backups of revoked clients count only while a node is unreachable or not upgraded: "
                         + lacking(state.unprotectedPieces());
     }
 
@@ -265,7 +264,8 @@ public final class SwitchoverDrain {
             }
             if (isLevel(Duration.ofNanos(deadline - System.nanoTime()))) {
                 step.accept(
-                        "barrier", "chunks, catalog and record are at site " + next.site().word());
+                        "barrier",
+                        "chunks, catalog and cluster state are at site " + next.site().word());
                 return true;
             }
             Thread.sleep(LOOK);

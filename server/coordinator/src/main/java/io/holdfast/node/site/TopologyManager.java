@@ -67,7 +67,7 @@ public final class TopologyManager {
         if (site == Site.LOCAL) {
             throw new ApiException(
                     ApiException.Kind.USAGE,
-                    "Site local is neither added nor removed: every cluster has it",
+                    "Site local cannot be added or removed: every cluster has it",
                     "Name dr or witness");
         }
         return MbrFormat.toJson(
@@ -149,7 +149,7 @@ public final class TopologyManager {
                     .anyMatch(n -> ClusterPlan.nodeId(later, n).equals(node.id()))) {
                 throw new ApiException(
                         ApiException.Kind.USAGE,
-                        "The name " + node.id() + " is kept for site " + later.word(),
+                        "The name " + node.id() + " is reserved for site " + later.word(),
                         "Choose another one, such as l4");
             }
         }
@@ -246,7 +246,7 @@ public final class TopologyManager {
                     "Refused to change the sites: every node has to take part, and "
                             + silent(behind),
                     next.leaving().isPresent() && next.activeSite() == Site.LOCAL
-                            ? "Start or upgrade them. If site dr is lost for good, or never started, first: holdfast site abandon dr"
+                            ? "Start or upgrade them. If site dr is permanently lost, or never started, first: holdfast site abandon dr"
                             : "Start or upgrade them; see: holdfast node list");
         }
         log.submit(new StateCommand.PutMbr(next));
@@ -254,7 +254,8 @@ public final class TopologyManager {
     }
 
     private static String silent(Set<String> behind) {
-        return "these are silent, behind, or of an older version: " + String.join(", ", behind);
+        return "these are unreachable, behind, or of an older version: "
+                + String.join(", ", behind);
     }
 
     private Set<String> behind(long revision, boolean otherSiteToo) {
@@ -288,7 +289,7 @@ public final class TopologyManager {
                         soFar
                                 + ", and the change is not complete"
                                 + (behind.isEmpty() ? "" : "; of the nodes, " + silent(behind)),
-                        "Give the same command again; see: holdfast node list");
+                        "Run the same command again; see: holdfast node list");
             }
             LockSupport.parkNanos(SiteController.ROUND.toNanos());
         }

@@ -174,8 +174,9 @@ public final class ClusterLog implements ClusterStateStore {
         } catch (IOException e) {
             throw new ApiException(
                     ApiException.Kind.UNKNOWN,
-                    "Written or not, the answer got lost: " + e.getMessage(),
-                    "Read back, then repeat with the same operation id " + operation);
+                    "The response was lost, so the write may or may not have succeeded: "
+                            + e.getMessage(),
+                    "Check the result, then repeat with the same operation id " + operation);
         }
     }
 

@@ -183,8 +183,8 @@ public final class MbrFile implements AutoCloseable {
             keysAreNew = false;
         } catch (IOException e) {
             LOG.error(
-                    "The MBR file {} was not rewritten and is older than the cluster's record; it"
-                            + " is tried again every {} s: {}",
+                    "The MBR file {} was not rewritten and is older than"
+                            + " the cluster state; it is tried again every {} s: {}",
                     file,
                     retry.toSeconds(),
                     e.toString());

@@ -170,14 +170,16 @@ public final class MergedCatalogReader {
                 name,
                 at.toString(),
                 hasStandIn ? site.peer().word() : null,
-                "Catalog %s at %s did not answer (%s). Its pieces are listed as %s."
+                "Catalog %s at %s did not answer (%s). Its backups are listed as %s."
                         .formatted(
                                 name,
                                 at,
                                 why.getMessage(),
                                 hasStandIn
-                                        ? "site " + site.peer().word() + " and the record know them"
-                                        : "far as the record remembers them"));
+                                        ? "site "
+                                                + site.peer().word()
+                                                + " and the cluster state know them"
+                                        : "far as the cluster state remembers them"));
     }
 
     private static List<CatalogRow> rows(List<CatalogPiece> pieces) {

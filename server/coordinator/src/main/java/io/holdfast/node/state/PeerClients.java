@@ -275,9 +275,9 @@ public final class PeerClients implements AutoCloseable {
         }
         throw new ApiException(
                 ApiException.Kind.NOT_FOUND,
-                "No catalog knows a data piece " + piece,
-                "See the pieces with: holdfast pieces. Where a catalog has lost rows:"
-                        + " holdfast catalog rebuild --help");
+                "No catalog knows a backup " + piece,
+                "See the backups with: holdfast backups. Where a"
+                        + " catalog has lost rows: holdfast catalog rebuild --help");
     }
 
     /** Where the storage of an identifier's head is served at a site. */

@@ -134,7 +134,7 @@ public final class StateQueries {
                 .orElseThrow(() ->
                         new ApiException(
                                 ApiException.Kind.UNAVAILABLE,
-                                "This node has no MBR yet: its lineage is not seeded",
+                                "This node has no MBR yet: it has not received the cluster state",
                                 "Wait until the active site has adopted it"));
     }
 
@@ -399,8 +399,7 @@ public final class StateQueries {
                 ? Optional.of(
                         "RETIRED: client "
                                 + client.name()
-                                + " is backed up no more; its pieces can be restored until they"
-                                + " expire")
+                                + " is no longer backed up; its backups can be restored until they expire")
                 : suspension(client, site);
     }
 

@@ -133,13 +133,12 @@ public final class WriteAckWaiter {
                             + what
                             + ": the cluster's ack policy is protection, and site "
                             + state.epoch().site().peer().word()
-                            + " acknowledges nothing since "
+                            + " has acknowledged nothing since "
                             + Moment.of(state.repl().sinceMicros()).iso()
                             + " (replication is "
                             + leader.replication()
                             + ")",
-                    "Bring it back (holdfast status), or go on alone: holdfast ack-policy"
-                            + " availability",
+                    "Bring it back (holdfast status), or continue alone: holdfast ack-policy availability",
                     state.epoch().toString(),
                     null,
                     null);
@@ -249,10 +248,9 @@ public final class WriteAckWaiter {
                                         + ", ack policy "
                                         + state.ackPolicy().word()
                                         + ")"
-                                : ", and this node leads no more: nobody can say whether it is"
-                                        + " PROTECTED"),
-                "It may be lost with the active site. Read back before you repeat it; see: holdfast"
-                        + " status",
+                                : ", but this node is no longer the leader: it is unknown whether it is PROTECTED"),
+                "It may be lost with the active site. Check the"
+                        + " result before you repeat it; see: holdfast status",
                 state.epoch().toString(),
                 null,
                 null);

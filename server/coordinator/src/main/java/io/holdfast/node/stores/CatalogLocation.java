@@ -32,7 +32,7 @@ public final class CatalogLocation {
                     ? cause
                     : new IOException(
                             cause.getMessage()
-                                    + "\nIf it is damaged, make it again from the store: holdfast catalog rebuild --anew --config "
+                                    + "\nIf it is damaged, rebuild it from the store: holdfast catalog rebuild --anew --config "
                                     + node.file(),
                             cause);
         }

@@ -139,7 +139,7 @@ public final class CatalogReplicator {
                     }
                 }
             } catch (Silent | RemoteException | ApiException e) {
-                LOG.debug("Catalog {} is not level: {}", catalog.name(), e.getMessage());
+                LOG.debug("Catalog {} is not in sync: {}", catalog.name(), e.getMessage());
                 if (e instanceof Silent s) {
                     silent.put(s.end.endpoint(), s.end.site());
                 }
@@ -352,8 +352,7 @@ public final class CatalogReplicator {
         } while (next.isPresent());
         if (copied > 0) {
             LOG.info(
-                    "Catalog {} is new to catalog {}: {} data pieces copied, {} wait for their"
-                            + " chunks",
+                    "Catalog {} is new to catalog {}: {} backups copied, {} wait for their chunks",
                     to.endpoint(),
                     from.endpoint(),
                     copied - waiting,
@@ -391,7 +390,7 @@ public final class CatalogReplicator {
             }
             if (added > 0) {
                 LOG.warn(
-                        "Catalog {} is new: {} data pieces are known from the record",
+                        "Catalog {} is new: {} backups are known from the cluster state",
                         here.endpoint(),
                         added);
             }
@@ -419,11 +418,11 @@ public final class CatalogReplicator {
                 waiting.stream()
                         .filter(a -> !(a.awaitsPiece() && underWay.contains(a.piece())))
                         .map(a ->
-                                "The row of piece "
+                                "The row of backup "
                                         + a.piece()
                                         + " is set aside at catalog "
                                         + way.to()
-                                        + ", others go on: "
+                                        + ", others continue: "
                                         + a.reason())
                         .toList());
     }

@@ -75,7 +75,7 @@ public final class CatalogRowBuilder {
         if (!seen.add(header.record().piece())) {
             if (twins++ == 0) {
                 firstTwin =
-                        "piece "
+                        "backup "
                                 + header.record().piece()
                                 + " of client "
                                 + header.record().clientName();
@@ -94,7 +94,7 @@ public final class CatalogRowBuilder {
         return twins == 0
                 ? Optional.empty()
                 : Optional.of(
-                        "Some jobs have left more than one whole piece (%d more), first %s. A catalog that is made of this store lists the earliest, which its job may not have reported."
+                        "Some jobs have left more than one complete backup (%d more), first %s. A catalog that is made of this store lists the earliest, which its job may not have reported."
                                 .formatted(twins, firstTwin));
     }
 

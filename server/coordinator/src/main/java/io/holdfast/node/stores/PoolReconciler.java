@@ -68,8 +68,7 @@ public final class PoolReconciler {
                 PoolQueries.wished(lookup, device)
                         .forEach((name, members) -> wish(lookup, name, members));
             } catch (ApiException e) {
-                LOG.debug(
-                        "The pool of device {} stays as it is: {}", device.name(), e.getMessage());
+                LOG.debug("The pool of device {} is unchanged: {}", device.name(), e.getMessage());
             } catch (UncheckedIOException e) {
                 LOG.warn("The pool of device {} cannot change: {}", device.name(), e.getMessage());
             }
@@ -81,7 +80,7 @@ public final class PoolReconciler {
                     write(state, pool, PoolSyncStatus.next(pool, census.ask(pool)));
                 }
             } catch (IOException | ApiException e) {
-                LOG.info("The pool at {} goes on later: {}", pool.storage(), e.getMessage());
+                LOG.info("The pool at {} continues later: {}", pool.storage(), e.getMessage());
             }
         }
     }

@@ -151,7 +151,8 @@ public record StateBackupFile(
             } catch (NoSuchFileException e) {
                 // Never written, or just now becoming the one before.
             } catch (IOException e) {
-                unread.accept("The record's copy " + file + " cannot be read: " + e.getMessage());
+                unread.accept(
+                        "The saved cluster state " + file + " cannot be read: " + e.getMessage());
             }
         }
         return Optional.empty();

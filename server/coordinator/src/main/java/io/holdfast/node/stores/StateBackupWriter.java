@@ -140,7 +140,7 @@ public final class StateBackupWriter implements RaftListener, AutoCloseable {
         } catch (IOException | RuntimeException e) {
             if (facts.isEmpty()) {
                 LOG.error(
-                        "The record's copy in {} is not written; it is tried again: {}",
+                        "The saved cluster state in {} is not written; it is tried again: {}",
                         store,
                         e.toString());
             }

@@ -236,7 +236,7 @@ public final class StorageFailovers {
         List<String> doubts = PoolSyncStatus.doubts(pool, heard);
         if (!doubts.isEmpty()) {
             throw refused(
-                    "The way home waits for " + String.join("; ", doubts),
+                    "Failback waits for " + String.join("; ", doubts),
                     "See: holdfast storage pool, and holdfast status");
         }
     }
@@ -257,7 +257,7 @@ public final class StorageFailovers {
         if (lacks.isPresent()) {
             throw refused(
                     "The store at " + store + " lacks " + lacks.get(),
-                    "They are on their way; see: holdfast storage list. " + AwaitedPieces.ADVICE);
+                    "They are being copied; see: holdfast storage list. " + AwaitedPieces.ADVICE);
         }
     }
 
@@ -295,7 +295,7 @@ public final class StorageFailovers {
                         rows.size()
                                 + " of "
                                 + wanted.size()
-                                + " pieces: "
+                                + " backups: "
                                 + AwaitedPieces.whose(rows));
     }
 

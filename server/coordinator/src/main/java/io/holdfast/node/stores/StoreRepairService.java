@@ -108,7 +108,7 @@ public final class StoreRepairService implements AutoCloseable {
         return scrub.excusedNoRoom().stream()
                 .map(why ->
                         why
-                                + ". That client is revoked, and a lock or a hold keeps the piece. It may be shown DR_PROTECTED, and only the other site has it whole: make room")
+                                + ". That client is revoked, and a lock or a hold keeps the backup. It may be shown DR_PROTECTED, and only the other site has all of it: free up space")
                 .toList();
     }
 
@@ -117,7 +117,7 @@ public final class StoreRepairService implements AutoCloseable {
         if (!report.lost().isEmpty()) {
             Map.Entry<ChunkId, String> first = report.lost().entrySet().iterator().next();
             return List.of(
-                    "whole at neither site: %s%d chunks, for example %s (%s). The next backup"
+                    "damaged at both sites: %s%d chunks, for example %s (%s). The next backup"
                                     .formatted(
                                             report.lost().size() < StoreScrubber.MAX_TOLD
                                                     ? ""
@@ -130,11 +130,11 @@ public final class StoreRepairService implements AutoCloseable {
         if (report.noRoom().isPresent()) {
             return List.of(
                     report.noRoom().get()
-                            + ". Make room; or revoke the client, and end such pieces: holdfast expire --help");
+                            + ". Free up space; or revoke the client, and expire such backups: holdfast expire --help");
         }
         return report.isHurt()
                 ? List.of(
-                        "%d chunks are damaged and %d pieces are gone; they are put back from the other site"
+                        "%d chunks are damaged and %d backups are missing; they are being repaired from the other site"
                                 .formatted(report.damaged(), report.gone()))
                 : List.of();
     }
@@ -184,7 +184,7 @@ public final class StoreRepairService implements AutoCloseable {
     static Set<ChunkId> expected(ClusterState state, Endpoint own, Site site, UUID store) {
         if (!state.isSeeded()) {
             throw new IllegalStateException(
-                    "cannot know what it should have: its node has not read the record yet");
+                    "cannot know what it should have: its node has not read the cluster state yet");
         }
         return pieces(
                 state,

@@ -32,7 +32,7 @@ final class AlarmHealthChecks {
             String client = f.subject().substring(CLIENT.length());
             if (f.ofDevice()) {
                 what +=
-                        ". Look at the device. Correct its own tag, or the recorded one (client set --tag); if neither is a mistake, revoke it";
+                        ". Check the device. Correct its own tag, or the recorded one (client set --tag); if neither is a mistake, revoke it";
                 next = "holdfast client show " + client;
             } else {
                 next = "holdfast jobs --client " + client;

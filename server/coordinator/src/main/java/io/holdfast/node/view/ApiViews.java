@@ -496,7 +496,7 @@ public final class ApiViews {
                 resolution,
                 open
                         ? "was running when the site was lost; no outcome was seen here"
-                        : "was acknowledged at the lost site and is not known to be whole here");
+                        : "was acknowledged at the lost site and may be incomplete here");
     }
 
     private static LossLedgerView.Entry unseen(ClusterState state, JobRecord job) {
@@ -510,7 +510,7 @@ public final class ApiViews {
                 Moment.of(job.endedMicros()),
                 job.totals().sourceBytes(),
                 "MERGED",
-                "was acknowledged at the lost site, never seen here; brought back with it");
+                "was acknowledged at the lost site, never seen here; recovered when that site returned");
     }
 
     /** A job that only the returned site has named. */
@@ -530,11 +530,11 @@ public final class ApiViews {
                     case CORRUPTION -> "LOST";
                 },
                 switch (job.fate()) {
-                    case RECOVERED -> "was acknowledged at the lost site; its data is on the way";
+                    case RECOVERED ->
+                            "was acknowledged at the lost site; its data is being replicated";
                     case ABORTED -> "was running at the lost site; run it again";
                     case HISTORY -> "ended there as " + job.state() + ": " + job.message();
-                    case CORRUPTION ->
-                            "both sites have a piece of it, and not the same: verify both";
+                    case CORRUPTION -> "the two sites have different backups for it: verify both";
                 });
     }
 

@@ -332,7 +332,7 @@ public final class BackupFreshness {
                                 point.map(p -> Math.min(at, Math.max(micros(now), p.dueMicros())))
                                         .orElse(at))
                         .map(Moment::of);
-        String idle = unbacked.orElse("its group has no schedule of backups");
+        String idle = unbacked.orElse("its group has no backup schedule");
         return new ClientView(
                 client.id(),
                 client.view().name(),

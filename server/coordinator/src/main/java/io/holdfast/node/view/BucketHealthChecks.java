@@ -41,7 +41,7 @@ public final class BucketHealthChecks {
         return new Need(
                 "bucket",
                 "node " + node,
-                "The bucket of node %s is not kept up since %s. %s. Nothing is lost: %s wait on the node's disk, and it goes on trying"
+                "Uploads to the bucket of node %s have failed since %s. %s. Nothing is lost: %s are queued on the node's disk, and it keeps retrying"
                         .formatted(
                                 node,
                                 HealthChecks.time(bucket.sinceMicros()),
@@ -54,7 +54,7 @@ public final class BucketHealthChecks {
         return new Need(
                 "bucket",
                 "node " + f.node(),
-                "The bucket of node %s is not kept up since %s: more is written than its line carries. Nothing is lost: %s wait on the node's disk, and all later backups behind them%s"
+                "Uploads to the bucket of node %s have lagged since %s: data arrives faster than the link can carry. Nothing is lost: %s are queued on the node's disk, ahead of all later backups%s"
                         .formatted(
                                 f.node(),
                                 HealthChecks.time(bucket.sinceMicros()),
@@ -68,7 +68,7 @@ public final class BucketHealthChecks {
         return new Need(
                 "device-elsewhere",
                 "device " + device.name(),
-                "Device %s is to be in %s, but node %s keeps its backups %s"
+                "Device %s is configured for %s, but node %s keeps its backups %s"
                         .formatted(
                                 device.name(),
                                 device.location(),

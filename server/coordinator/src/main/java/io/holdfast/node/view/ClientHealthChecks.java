@@ -42,7 +42,7 @@ final class ClientHealthChecks {
                                 + f.client()
                                 + " at "
                                 + f.address()
-                                + " does not answer since "
+                                + " has not answered since "
                                 + time(f.sinceMicros())
                                 + ": its next backup will fail. Start it, or its machine",
                         "holdfast client show " + f.client()));
@@ -56,15 +56,15 @@ final class ClientHealthChecks {
         Optional<String> before =
                 f.openMicros()
                         .map(began ->
-                                "was left out: the one that began at "
+                                "was skipped: the one started at "
                                         + time(began)
-                                        + " still goes on");
+                                        + " is still running");
         return Optional.of(
                 new Need(
                         f.run().isEmpty() ? "missed-backup" : "failed-backup",
                         "client " + f.client(),
                         hasNone(f.client(), f.goodMicros())
-                                + ": the scheduled one of "
+                                + ": the backup scheduled for "
                                 + time(f.dueMicros())
                                 + " "
                                 + f.run().map(Run::words).or(() -> before).orElse("was missed"),
@@ -81,11 +81,11 @@ final class ClientHealthChecks {
                 "client " + f.client(),
                 "Client "
                         + f.client()
-                        + " has a backup of "
+                        + " has a backup dated "
                         + time(f.beganMicros())
-                        + ", which is yet to come: a clock was wrong when it was made. It stands for no"
-                        + " newer one; let it expire when there is another",
-                "holdfast pieces --client " + f.client());
+                        + ", in the future: a clock was wrong. It does not"
+                        + " count as recent; expire it once there is another",
+                "holdfast backups --client " + f.client());
     }
 
     static Need suspended(Fact.Suspended f) {
@@ -95,8 +95,7 @@ final class ClientHealthChecks {
                 hasNone(f.client(), f.goodMicros())
                         + ", and gets none while site "
                         + f.active().word()
-                        + " is active: it has no address there. Give it one (--dr-address), or go"
-                        + " home",
+                        + " is active: it has no address there. Give it one (--dr-address), or fail back",
                 "holdfast switchover --to " + f.active().peer().word());
     }
 
@@ -105,7 +104,7 @@ final class ClientHealthChecks {
                 "failed-backup",
                 "client " + f.client(),
                 hasNone(f.client(), f.goodMicros())
-                        + ": the one of "
+                        + ": the backup of "
                         + time(f.beganMicros())
                         + " "
                         + f.run().words(),
@@ -123,7 +122,7 @@ final class ClientHealthChecks {
                         + " lacks "
                         + f.count()
                         + (f.count() == 1 ? " file or folder" : " files or folders")
-                        + " that its agent could not read. Let it, or exclude them",
+                        + " that its agent could not read. Grant it access, or exclude them",
                 "holdfast jobs " + f.job());
     }
 
@@ -141,16 +140,16 @@ final class ClientHealthChecks {
                 "client " + f.client(),
                 "Client "
                         + f.client()
-                        + " would lose what changed in "
+                        + " would lose "
                         + span(f.losesMicros())
-                        + "; the policy of group "
+                        + " of changes; the policy of group "
                         + f.group()
                         + " allows "
                         + TimeSpan.of(f.target())
                         + (f.tooSlow()
                                 ? ". Its backups take "
                                         + span(micros(f.takes()))
-                                        + ", so that cannot be held: allow more, or back up less"
+                                        + ", so the RPO cannot be met: raise it, or back up less"
                                 : ""),
                 "holdfast jobs --client " + f.client());
     }
@@ -163,13 +162,13 @@ final class ClientHealthChecks {
                         + f.client()
                         + " would take "
                         + span(micros(f.takes()))
-                        + ", as the one of "
+                        + ", based on the restore of "
                         + time(f.atMicros())
-                        + " shows; the policy of group "
+                        + "; the policy of group "
                         + f.group()
                         + " allows "
                         + TimeSpan.of(f.target())
-                        + ". Allow more, or make several clients of it",
+                        + ". Raise the RTO, or split the client",
                 "holdfast client show " + f.client());
     }
 
@@ -191,7 +190,7 @@ final class ClientHealthChecks {
                 "client " + f.client(),
                 "The newest backup of client "
                         + f.client()
-                        + " has no file at all. Correct its sources or excludes, or retire it",
+                        + " contains no files. Correct its sources or excludes, or retire it",
                 "holdfast jobs " + f.job());
     }
 
@@ -199,9 +198,9 @@ final class ClientHealthChecks {
         return new Need(
                 "program-failed",
                 "client " + f.client(),
-                "The program after the newest backup of client "
+                "The post-backup hook of client "
                         + f.client()
-                        + " has failed: what was stopped for the backup may still stand still",
+                        + " failed: services stopped for the backup may still be down",
                 "holdfast jobs " + f.job());
     }
 

@@ -339,7 +339,7 @@ public final class HealthChecks {
                                         "site " + f.site().word(),
                                         "Site "
                                                 + f.site().word()
-                                                + " was fenced by epoch "
+                                                + " was fenced by failover "
                                                 + f.epoch()
                                                 + ": it takes no backups until it has reconciled"
                                                 + " with site "
@@ -350,7 +350,7 @@ public final class HealthChecks {
                                 new Need(
                                         "stuck",
                                         "node " + f.node(),
-                                        "Node " + f.node() + " does not get on: " + f.problem(),
+                                        "Node " + f.node() + " is stuck: " + f.problem(),
                                         "holdfast reconcile"));
                 case Fact.StorageLost f ->
                         needs.add(
@@ -359,11 +359,11 @@ public final class HealthChecks {
                                         "storage " + f.storage(),
                                         "Storage "
                                                 + f.storage()
-                                                + " is lost since "
+                                                + " has been lost since "
                                                 + time(f.sinceMicros())
                                                 + ": its jobs use the store of site "
                                                 + f.servedAt().word()
-                                                + "; when it is healed, bring it back",
+                                                + "; fail back once it is repaired",
                                         "holdfast storage failback " + f.storage()));
                 case Fact.Returned f ->
                         needs.add(
@@ -374,9 +374,7 @@ public final class HealthChecks {
                                                 + f.site().word()
                                                 + " returned with "
                                                 + f.resources()
-                                                + " changed resources; the way home waits until"
-                                                + " somebody has looked at them (holdfast"
-                                                + " reconcile) and signs",
+                                                + " changed resources; before failback, review them (holdfast reconcile) and sign",
                                         "holdfast reconcile sign"));
                 case Fact.Damage f ->
                         needs.add(
@@ -438,8 +436,8 @@ public final class HealthChecks {
                     "site " + site,
                     "Site "
                             + site
-                            + " takes no writes yet: a new cluster begins when both sites have"
-                            + " started, and this one waits for "
+                            + " accepts no writes yet: a new cluster begins when"
+                            + " both sites have started, and this one waits for "
                             + String.join(" or ", f.others())
                             + "; start it there",
                     NodeStartHint.command(f.others().getFirst()));
@@ -449,10 +447,10 @@ public final class HealthChecks {
                 "site " + site,
                 "Site "
                         + site
-                        + " takes no writes yet: it waits to hear from "
+                        + " accepts no writes yet: it waits to hear from "
                         + String.join(" or ", f.others())
-                        + " that the other site has not taken over. Start one of them; only when"
-                        + " that site is lost, go on alone",
+                        + " that the other site has not taken over. Start one"
+                        + " of them; only when that site is lost, continue alone",
                 "holdfast failover --site " + site);
     }
 
@@ -467,13 +465,12 @@ public final class HealthChecks {
                         "site " + site,
                         "Site "
                                 + site
-                                + ", which is active, does not answer since "
+                                + ", which is active, has not answered since "
                                 + time(f.sinceMicros())
-                                + ": what it has done since is not known here, and perhaps nobody"
-                                + " is backed up. Start it again; if it is lost, take over"
+                                + ": its state is unknown, and backups may have"
+                                + " stopped. Start it again; if it is lost, take over"
                                 + (f.automatic()
-                                        ? " (which happens by itself as soon as the witness finds"
-                                                + " the same)"
+                                        ? " (this happens automatically once the witness confirms the loss)"
                                         : ""),
                         "holdfast failover"));
     }
@@ -487,7 +484,7 @@ public final class HealthChecks {
                         + site
                         + " is being removed"
                         + (f.own()
-                                ? ", or has been: this node does not know how the cluster stands"
+                                ? ", or has been: this node does not know the cluster's state"
                                 : ""),
                 "holdfast site remove " + site);
     }
@@ -504,7 +501,7 @@ public final class HealthChecks {
                         + f.changes()
                         + (f.changes() == 1 ? " change and " : " changes and ")
                         + f.pieces()
-                        + (f.pieces() == 1 ? " data piece with " : " data pieces with ")
+                        + (f.pieces() == 1 ? " backup with " : " backups with ")
                         + Sizes.of(f.bytes())
                         + " are at one site only"
                         + (f.refusesWrites() ? "; ack policy protection: writes are refused" : "")
@@ -532,7 +529,7 @@ public final class HealthChecks {
                                 + f.site().word()
                                 + (f.heardMicros() == 0
                                         ? " has not answered yet"
-                                        : " does not answer since " + time(f.heardMicros()))
+                                        : " has not answered since " + time(f.heardMicros()))
                                 + "; start it there",
                         NodeStartHint.command(f.node())));
     }
@@ -546,7 +543,7 @@ public final class HealthChecks {
                 new Need(
                         "unreachable",
                         subject,
-                        "The %s of site %s does not answer since %s: no backup gets there."
+                        "The %s of site %s has not answered since %s: no backup gets there."
                                         .formatted(subject, f.site().word(), time(f.sinceMicros()))
                                 + " Check its address, and that no firewall closes its port",
                         f.site() == Site.DR
@@ -572,8 +569,8 @@ public final class HealthChecks {
                                 + " not reached the other site, though its nodes answer; the oldest is of client "
                                 + f.client()
                                 + (f.awaited()
-                                        ? ". If that is stolen, revoke it: nothing waits for it then"
-                                        : ", which was revoked: nothing waits for them. Expire them to give them up; those that are not listed: holdfast expire --client "
+                                        ? ". If that client is compromised, revoke it to stop waiting for them"
+                                        : ", which was revoked: replication does not wait for them. Expire them to discard them; those that are not listed: holdfast expire --client "
                                                 + f.client()),
                         "holdfast storage list"));
     }
@@ -610,8 +607,8 @@ public final class HealthChecks {
                                 + f.chunks()
                                 + " chunks, and memory for "
                                 + f.free()
-                                + " more; then clients are refused. Give its server more (-Xmx in"
-                                + " HOLDFAST_JAVA_OPTS), and start it again. See who sent them",
+                                + " more; then clients are refused. Give its server more memory (-Xmx in"
+                                + " HOLDFAST_JAVA_OPTS), and start it again. Check which clients sent them",
                         "holdfast jobs"));
     }
 
@@ -622,7 +619,7 @@ public final class HealthChecks {
                 ending.identity(),
                 "The certificate of "
                         + ending.name()
-                        + (ending.untilMicros() <= nowMicros ? " has ended at " : " ends at ")
+                        + (ending.untilMicros() <= nowMicros ? " expired at " : " expires at ")
                         + time(ending.untilMicros())
                         + (ofAgent
                                 ? ": "
@@ -651,7 +648,7 @@ public final class HealthChecks {
                                 + (f.clients().isEmpty()
                                         ? ""
                                         : ", of client " + String.join(", ", f.clients()))
-                                + ". Cancel what does not get on",
+                                + ". Cancel any that are stuck",
                         "holdfast jobs"));
     }
 

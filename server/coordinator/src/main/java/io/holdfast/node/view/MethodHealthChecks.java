@@ -29,7 +29,7 @@ public final class MethodHealthChecks {
         return new Need(
                 "not-pushed",
                 "method " + first.method() + " at site " + first.site(),
-                "Method %s cannot be brought to %s %s%s at site %s%s: %s"
+                "Method %s cannot be delivered to %s %s%s at site %s%s: %s"
                         .formatted(
                                 first.method(),
                                 f.checks().size() > 1 ? "clients" : "client",
@@ -39,7 +39,7 @@ public final class MethodHealthChecks {
                                         .collect(Collectors.joining(", ")),
                                 more > 0 ? " and " + more + " more" : "",
                                 first.site(),
-                                alike ? "" : ", for several reasons. That of " + first.client(),
+                                alike ? "" : ", for several reasons. For " + first.client(),
                                 first.problem()),
                 "holdfast method show " + first.method());
     }

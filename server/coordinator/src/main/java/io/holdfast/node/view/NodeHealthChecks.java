@@ -25,7 +25,7 @@ final class NodeHealthChecks {
                                 + f.node()
                                 + " has not started. "
                                 + f.why()
-                                + ". Mend that, and start the node again",
+                                + ". Fix that, and restart the node",
                 "holdfast node show " + f.node());
     }
 
@@ -42,8 +42,8 @@ final class NodeHealthChecks {
                         + (who.isEmpty()
                                 ? f.client().map(c -> ", the address of client " + c).orElse("")
                                 : ", by " + who)
-                        + ". That is slowed, and others may wait. Shut it out at the firewall, and"
-                        + " revoke a client that is stolen",
+                        + ". That address is throttled, and others may be delayed. Block"
+                        + " it at the firewall, and revoke the client if it is compromised",
                 "holdfast certificates");
     }
 

@@ -26,7 +26,7 @@ public final class OwnerHealthChecks {
         String name = f.name();
         String client = "client " + name;
         String ends =
-                (f.micros() > nowMicros ? " ends at " : " has ended at ")
+                (f.micros() > nowMicros ? " expires at " : " expired at ")
                         + HealthChecks.time(f.micros());
         return switch (f.matter()) {
             case NOT_CERTIFIED ->
@@ -53,7 +53,7 @@ public final class OwnerHealthChecks {
                             client,
                             "The owner of "
                                     + client
-                                    + " waits for an answer since "
+                                    + " has been waiting for an answer since "
                                     + HealthChecks.time(f.micros()),
                             "holdfast owner messages " + name);
             case DECLINED ->
@@ -68,7 +68,7 @@ public final class OwnerHealthChecks {
                             "owner " + name,
                             "The clients of owner "
                                     + name
-                                    + " are orphaned: none of its people is a user of the portal",
+                                    + " are orphaned: none of its members is a user of the portal",
                             "holdfast owner set " + name + " --person USER");
             case PORTAL_ENDS ->
                     new Need(

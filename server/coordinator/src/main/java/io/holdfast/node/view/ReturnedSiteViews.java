@@ -162,7 +162,7 @@ public final class ReturnedSiteViews {
                     case OBSOLETE ->
                             item.theirs().equals(item.base())
                                     ? "nothing is left to apply"
-                                    : "deleted here since the fork";
+                                    : "deleted here since the failover";
                     case CONFLICT ->
                             ours.isEmpty()
                                     ? "another resource has its name here"

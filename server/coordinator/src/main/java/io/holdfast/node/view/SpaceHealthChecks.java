@@ -21,7 +21,7 @@ public final class SpaceHealthChecks {
     /** Who has sent less than this part of a disk is not what fills it. */
     private static final int LITTLE = 50;
 
-    private static final String SENT_MOST = ". Sent most within two weeks: ";
+    private static final String SENT_MOST = ". Top senders in the last two weeks: ";
 
     /** A client, by its name, that has sent much; the numbers are those of {@link Sender}. */
     public record HeavySender(String client, long bytes, long lately, boolean revoked) {}
@@ -93,8 +93,7 @@ public final class SpaceHealthChecks {
                 ? ""
                 : SENT_MOST
                         + who
-                        + ". A quota bounds a client; a stolen one is revoked, as the runbook"
-                        + " \"A client is stolen\" says";
+                        + ". Limit a client with a quota; revoke a compromised one (runbook \"A client is stolen\")";
     }
 
     /** For somebody who may not see all clients. */
@@ -123,7 +122,7 @@ public final class SpaceHealthChecks {
                 new Need(
                         "disk",
                         "node " + f.node(),
-                        "The disk of node %s below %s has %s of %s free%s%s%s"
+                        "The disk of node %s at %s has %s of %s free%s%s%s"
                                 .formatted(
                                         f.node(),
                                         disk.folder(),
@@ -131,7 +130,7 @@ public final class SpaceHealthChecks {
                                         Sizes.of(disk.totalBytes()),
                                         f.refuses() ? ", and has refused a backup" : "",
                                         fills
-                                                ? "; as it went on in the last days, it is full at "
+                                                ? "; at the recent growth rate it will be full at "
                                                         + HealthChecks.time(disk.fullMicros())
                                                 : "",
                                         whoHasSent(f.senders(), disk.totalBytes() / LITTLE)),

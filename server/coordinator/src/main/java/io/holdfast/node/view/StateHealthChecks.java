@@ -12,7 +12,7 @@ final class StateHealthChecks {
         return new Need(
                 "record-not-copied",
                 f.node(),
-                "Node " + f.node() + " cannot copy the record into its store: " + f.why(),
+                "Node " + f.node() + " cannot copy the cluster state into its store: " + f.why(),
                 "holdfast node show " + f.node());
     }
 
@@ -20,7 +20,7 @@ final class StateHealthChecks {
         return new Need(
                 "audit-not-kept",
                 "node " + f.node(),
-                "Node " + f.node() + " cannot keep the audit log: " + f.why(),
+                "Node " + f.node() + " cannot write the audit log: " + f.why(),
                 "holdfast audit verify");
     }
 }

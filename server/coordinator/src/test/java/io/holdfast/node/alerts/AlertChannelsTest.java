@@ -266,7 +266,7 @@ class AlertChannelsTest {
     @Test
     void whatTheServerRefusesIsNamed() throws Exception {
         Resource alert = mail(smtp("starttls", HOST), "starttls");
-        fails(sealed(alert, "wrong"), "does not let user ada in");
+        fails(sealed(alert, "wrong"), "rejected the login of user ada");
         fails(with(alert, "to", "gone@example.org"), "gone@example.org");
         assertThat(send(with(alert, "to", "gone@example.org\nops@example.org")).orElseThrow())
                 .contains("refuses gone@example.org;");
@@ -316,7 +316,7 @@ class AlertChannelsTest {
                     });
             fails(mail(server.getLocalPort(), "starttls"), "no end");
             limit = Duration.ofMillis(300);
-            fails(mail(server.getLocalPort(), "starttls"), "may arrive or not");
+            fails(mail(server.getLocalPort(), "starttls"), "may or may not arrive");
         }
     }
 

@@ -143,7 +143,7 @@ class AlertDispatcherTest {
                 .containsExactly("CRITICAL missed-backup: client c0, and 39 more");
         assertThat(sent.getLast().lines()).filteredOn(l -> l.startsWith("CRITICAL")).hasSize(40);
         assertThat(during(5, missed(39))).containsExactly("OVER missed-backup: client c39");
-        assertThat(during(5)).containsExactly("All is well again");
+        assertThat(during(5)).containsExactly("All problems are resolved");
         ClusterState rested = cluster.state();
         assertThat(during(60)).isEmpty();
         assertThat(cluster.state()).isSameAs(rested);
@@ -236,7 +236,7 @@ class AlertDispatcherTest {
         assertThat(during(30, FAILED)).containsExactly("CRITICAL failover: epoch 2.dr");
         assertThat(sent.getLast().text()).contains("by ada", "OVER no-leader");
         cluster.put(alert("later", Map.of()));
-        assertThat(during(5)).containsExactly("All is well again");
+        assertThat(during(5)).containsExactly("All problems are resolved");
         cluster.switchover(new Epoch(3, Site.LOCAL));
         assertThat(during(5)).hasSize(2).containsOnly("WARNING switchover: epoch 3.local");
     }
@@ -275,7 +275,7 @@ class AlertDispatcherTest {
         cluster.complete(again);
         assertThat(during(5)).containsExactly("OVER failed-backup: client crit");
         silent = Set.of();
-        assertThat(during(5)).containsExactly("All is well again");
+        assertThat(during(5)).containsExactly("All problems are resolved");
     }
 
     @Test
@@ -339,7 +339,7 @@ class AlertDispatcherTest {
         assertThat(sent)
                 .extracting(AlertMessage::severity)
                 .containsExactly("critical", "over", "critical");
-        assertThat(during(125)).containsExactly("All is well again");
+        assertThat(during(125)).containsExactly("All problems are resolved");
     }
 
     @Test

@@ -411,7 +411,7 @@ class GroupRestorerTest {
                                         good.pieces(),
                                         everybody,
                                         good.keys())))
-                .hasMessageContaining("the signed order says something else");
+                .hasMessageContaining("it does not match the signed request");
         assertThatThrownBy(() ->
                         fleet.prepare(
                                 with(
@@ -420,11 +420,11 @@ class GroupRestorerTest {
                                         good.pieces().reversed(),
                                         good.rules(),
                                         good.keys())))
-                .hasMessageContaining("the signed order says something else");
+                .hasMessageContaining("it does not match the signed request");
         assertThatThrownBy(() ->
                         fleet.prepare(
                                 with(good, "daily", good.pieces(), good.rules(), good.keys())))
-                .hasMessageContaining("no backup of a device of group 'daily'");
+                .hasMessageContaining("not a backup of a device of group 'daily'");
         assertThatThrownBy(() ->
                         fleet.prepare(
                                 with(

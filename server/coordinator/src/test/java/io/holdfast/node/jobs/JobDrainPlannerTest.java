@@ -70,12 +70,12 @@ class JobDrainPlannerTest {
         JobRecord before = cluster.job(job.id());
         assertThat(before.continuedBy()).contains(next.id());
         assertThat(JobDrainPlanner.shown(cluster.state(), before))
-                .endsWith("is kept. Goes on at local as job " + next.id());
+                .endsWith("is kept. Continues at local as job " + next.id());
         assertThat(JobDrainPlanner.sentences(cluster.lookup()))
                 .containsExactly(
                         "Backup "
                                 + job.id()
-                                + " of crit was CHECKPOINTED, and goes on as job "
+                                + " of crit was CHECKPOINTED, and continues as job "
                                 + next.id());
         cluster.complete(next);
         assertThat(JobDrainPlanner.sentences(cluster.lookup())).isEmpty();

@@ -421,7 +421,7 @@ class JobPlannerTest {
                                         cluster.lookup().client(TestCluster.NONCRIT).orElseThrow(),
                                         null));
         assertThat(refusal.kind()).isEqualTo(ApiException.Kind.REFUSED);
-        assertThat(refusal).hasMessageContaining("is client crit's own");
+        assertThat(refusal).hasMessageContaining("belongs to client crit");
     }
 
     @Test

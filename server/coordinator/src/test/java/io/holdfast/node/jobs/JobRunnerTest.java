@@ -477,7 +477,8 @@ class JobRunnerTest {
                                 }));
 
         assertThat(job.totals().bytesStored()).as("one small node").isBetween(1L, 200L);
-        assertThatThrownBy(() -> store(crit(), orders.getFirst())).hasMessageContaining("is over");
+        assertThatThrownBy(() -> store(crit(), orders.getFirst()))
+                .hasMessageContaining("has ended");
     }
 
     @Test
@@ -659,7 +660,7 @@ class JobRunnerTest {
                     return job(log).state() != JobState.OPEN;
                 });
         assertThat(job(log).state()).isEqualTo(JobState.CHECKPOINTED);
-        assertThat(job(log).message()).contains("it may still be at work");
+        assertThat(job(log).message()).contains("it may still be running");
         eventually("nobody follows it", leader::idle);
         never.countDown();
     }
@@ -740,7 +741,7 @@ class JobRunnerTest {
                                 }));
         assertThat(job.state()).isEqualTo(JobState.FAILED);
         assertThat(job.message())
-                .contains("Refused client noncrit: it answered at", "in the place of client crit");
+                .contains("Refused client noncrit: it answered at", "instead of client crit");
         assertThat(ordered).hasValue(0);
         assertThat(alarms.alarms())
                 .singleElement()

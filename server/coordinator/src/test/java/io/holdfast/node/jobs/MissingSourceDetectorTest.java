@@ -74,10 +74,10 @@ class MissingSourceDetectorTest {
         JobRecord job = cluster.backup(TestCluster.CRIT, 1, "incremental");
         MissingSourceDetector shrunk = new MissingSourceDetector("/data", Kind.FILES, 200, 0);
         assertThat(shrunk.message(job, crit()))
-                .endsWith("say so with: holdfast backup crit --full");
+                .endsWith("accept it with: holdfast backup crit --full");
         cluster.set(TestCluster.CRIT, Map.of("sourcePath", "/srv"));
         assertThat(shrunk.message(job, crit()))
-                .endsWith("say so with: holdfast backup crit --source /data --full");
+                .endsWith("accept it with: holdfast backup crit --source /data --full");
     }
 
     private ClientResource crit() {
@@ -246,7 +246,7 @@ class MissingSourceDetectorTest {
         assertThat(first.isGoodBackup()).isFalse();
         assertThat(first.row().orElseThrow().optional()).containsEntry("lacks", "/srv/b");
         assertThat(new MissingSourceDetector("/srv/b", Kind.GONE, 0, 0).message(first, crit()))
-                .contains("/srv/b is not there, or a symlink")
+                .contains("/srv/b is missing, or a symlink")
                 .as("the others stay")
                 .endsWith("holdfast client set crit --source /srv/a");
     }

@@ -136,10 +136,10 @@ class NamedSourcePlannerTest {
                 .hasToString("127.10.11.22:3456?WRITE:postgres,from:postgres:/orders?copy");
         for (String from : List.of("", "etc")) {
             assertThatThrownBy(() -> restore(row, "postgres://copy", from))
-                    .hasMessageContaining("no backup of that method");
+                    .hasMessageContaining("not a backup of that method");
         }
         assertThatThrownBy(() -> restore(row, "sqlite:///a", "postgres:/orders"))
-                .hasMessageContaining("no backup of that method");
+                .hasMessageContaining("not a backup of that method");
     }
 
     @Test
@@ -171,10 +171,10 @@ class NamedSourcePlannerTest {
         assertThat(NamedSourcePlanner.asFiles(cluster.state(), restore(row, "/new", "etc")))
                 .isEmpty();
         assertThatThrownBy(() -> restore(row, "/", "", "/postgres:/orders"))
-                .hasMessageContaining("no old place");
+                .hasMessageContaining("no original location");
         CatalogRecord alone = piece("postgres://orders");
         assertThatThrownBy(() -> restore(alone, alone.root(), ""))
-                .hasMessageContaining("no old place");
+                .hasMessageContaining("no original location");
     }
 
     private boolean isElsewhere(CatalogRecord row, String target) {

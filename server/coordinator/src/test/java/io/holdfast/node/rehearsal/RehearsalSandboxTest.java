@@ -319,7 +319,7 @@ class RehearsalSandboxTest {
             run.play(sandbox, catalog);
             String rows = RecoveryCheck.rows(copy, Site.DR, sandbox, run);
             assertThat(run.view(guard.max(), true).problems()).isEmpty();
-            assertThat(rows).contains("1 of 1 rows", "piece " + row.piece() + " of client crit");
+            assertThat(rows).contains("1 of 1 rows", "backup " + row.piece() + " of client crit");
         }
     }
 

@@ -68,7 +68,7 @@ class ExpiredPieceRulesTest {
                 .matches(ExpiredPieceRules::stays)
                 .extracting(ExpiredPieceRules::kind)
                 .asString()
-                .contains("the store of site dr was not seen to hold it");
+                .contains("the store of site dr is not confirmed to hold it");
         assertThat(atLocal(local, new ExpiredPieceRules.Known(true, false, true, true)))
                 .matches(ExpiredPieceRules::stays)
                 .extracting(ExpiredPieceRules::kind)

@@ -142,11 +142,11 @@ class RetentionServiceTest {
     void whatIsEndedByNameDoesNotStayAsLongAsItsPolicySays() {
         PendingExpiry ending =
                 new PendingExpiry(
-                        id(1), Optional.empty(), 0, 7 * DAY, "alice", "expired by name: wrong");
+                        id(1), Optional.empty(), 0, 7 * DAY, "alice", "expired manually: wrong");
         assertThat(RetentionService.reason(Optional.of(ending), "kept for P35D"))
                 .isEqualTo(
-                        "expired by name: wrong; it ends at 1970-01-08T00:00:00.000000Z, unless"
-                                + " that is taken back");
+                        "expired manually: wrong; it expires at"
+                                + " 1970-01-08T00:00:00.000000Z, unless that is undone");
         assertThat(RetentionService.reason(Optional.empty(), "kept for P35D"))
                 .isEqualTo("kept for P35D");
     }

@@ -207,7 +207,7 @@ class SiteControllerTest {
         dr.state = TestCluster.create().failover(TAKEN).state();
         dr.awaitRole(SiteRole.ACTIVE);
         assertThat(dr.did)
-                .anyMatch(d -> d.startsWith("seed") && d.contains("site local was given up"));
+                .anyMatch(d -> d.startsWith("seed") && d.contains("site local was abandoned"));
     }
 
     /** What both sites have could have gone on at the other one: then somebody has to say that it did not. */
@@ -297,7 +297,7 @@ class SiteControllerTest {
         assertThat(move.get(30, TimeUnit.SECONDS).steps())
                 .filteredOn(s -> s.name().equals("checkpoint"))
                 .extracting(StepView::detail)
-                .containsExactly("1 backup will go on");
+                .containsExactly("1 backup will continue");
         assertThat(local.did).containsOnlyOnce("checkpoint " + running.id());
     }
 
@@ -317,7 +317,7 @@ class SiteControllerTest {
         CompletableFuture<SwitchoverView> move = moveWithoutDrain(local);
         assertThatThrownBy(() -> move.get(30, TimeUnit.SECONDS))
                 .isInstanceOf(ExecutionException.class)
-                .hasMessageContaining("did not draw level within 1 s")
+                .hasMessageContaining("did not catch up within 1 s")
                 .hasMessageContaining("epoch 1.local goes on");
         released.countDown();
         local.awaitRole(SiteRole.ACTIVE);
@@ -343,7 +343,7 @@ class SiteControllerTest {
         cluster.apply(cluster.revocation(TestCluster.CRIT));
         cluster.apply(cluster.revocation(TestCluster.NONCRIT));
         assertThat(SwitchoverDrain.waitsFor(cluster.state()))
-                .contains("while a node is silent", "2 of client noncrit");
+                .contains("while a node is unreachable", "2 of client noncrit");
     }
 
     @Test
@@ -371,7 +371,7 @@ class SiteControllerTest {
         CompletableFuture<SwitchoverView> move = moveWithoutDrain(local);
         assertThatThrownBy(() -> move.get(30, TimeUnit.SECONDS))
                 .isInstanceOf(ExecutionException.class)
-                .hasMessageContaining("another leader has taken it back");
+                .hasMessageContaining("another leader has rolled this switchover back");
         local.awaitRole(SiteRole.ACTIVE);
         assertThat(local.guard.max()).isEqualTo(FIRST);
     }
@@ -391,11 +391,11 @@ class SiteControllerTest {
         local.isSilent("d1");
         PreflightView before = local.controller.preflight();
         assertThat(before.verdict()).isEqualTo(PreflightView.Verdict.NEEDS_FORCE);
-        assertThat(before.refusals().getFirst()).contains("takes the switchover back");
+        assertThat(before.refusals().getFirst()).contains("rolls the switchover back");
         assertThat(local.controller.failover(failover(true)).epoch()).isEqualTo("3.local");
         assertThatThrownBy(() -> move.get(30, TimeUnit.SECONDS))
                 .isInstanceOf(ExecutionException.class)
-                .hasMessageContaining("taken back");
+                .hasMessageContaining("rolled back");
     }
 
     @Test
@@ -410,7 +410,7 @@ class SiteControllerTest {
         assertThat(under.steps().stream().map(StepView::name))
                 .startsWith("pre-flight", "drain", "barrier")
                 .doesNotContain("activate");
-        assertThat(under.doing()).isEqualTo("commits the change of epoch");
+        assertThat(under.doing()).isEqualTo("commits the change of active site");
         assertThat(local.controller.move(UUID.randomUUID())).isEmpty();
         local.answers("d1", SiteRole.ACTIVE, TAKEN, TAKEN, true);
         List<StepView> all = move.get(30, TimeUnit.SECONDS).steps();

@@ -237,7 +237,9 @@ class SiteSwitchStepsTest {
     void aMemberWithoutARecordIsNotRead() throws Exception {
         SiteDependencies.Steps.Logs none = actions.readTails(SECOND, Set.of("d1"));
         assertThat(none.members()).isEmpty();
-        assertThat(none.text()).contains("d1 not read: ").contains("has no lineage's record whole");
+        assertThat(none.text())
+                .contains("d1 not read: ")
+                .contains("has no complete copy of the cluster state");
     }
 
     /** Its lost storage may have acknowledged what the new one has not got yet. */

@@ -101,7 +101,7 @@ class WriteAckWaiterTest {
     private ApiException unknown() {
         ApiException e = catchThrowableOfType(ApiException.class, this::saved);
         assertThat(e.kind()).isEqualTo(ApiException.Kind.UNKNOWN);
-        assertThat(e.next()).contains("Read back");
+        assertThat(e.next()).contains("Check the result");
         return e;
     }
 
@@ -163,7 +163,9 @@ class WriteAckWaiterTest {
     void aFormerLeaderCannotConfirmProtection() {
         leader.at(30, () -> leader.lineage = new UUID(9, 9));
         leader.at(31, () -> leader.protectedIndex = INDEX + 100);
-        assertThat(unknown()).hasMessageContaining("leads no more").hasMessageContaining("40");
+        assertThat(unknown())
+                .hasMessageContaining("is no longer the leader")
+                .hasMessageContaining("40");
         assertThat(acks.count(WriteAckWaiter.Outcome.UNKNOWN)).isEqualTo(1);
     }
 

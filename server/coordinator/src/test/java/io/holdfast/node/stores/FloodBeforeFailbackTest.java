@@ -396,7 +396,7 @@ class FloodBeforeFailbackTest {
         assertThat(StoreRepairService.sentences(scrub.report()))
                 .singleElement()
                 .asString()
-                .contains("no room", "of client crit");
+                .contains("no space", "of client crit");
         cluster.apply(cluster.revocation(TestCluster.CRIT));
         within(60, () -> !scrub.report().isHurt());
         assertThat(failbackLacks(home)).isEmpty();

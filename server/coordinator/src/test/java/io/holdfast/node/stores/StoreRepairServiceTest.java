@@ -117,7 +117,7 @@ class StoreRepairServiceTest {
                                         Optional.empty())))
                 .singleElement()
                 .asString()
-                .contains("neither site", id.toString(), "The next backup");
+                .contains("damaged at both sites", id.toString(), "The next backup");
     }
 
     @Test

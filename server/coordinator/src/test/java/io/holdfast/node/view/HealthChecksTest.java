@@ -128,7 +128,7 @@ class HealthChecksTest {
         assertThat(here.folder()).isEqualTo("/backups/l1");
         assertThat(need(bucket("", "2026-03-04T11:00:00Z", here, other)).line())
                 .startsWith(
-                        "Device far is to be in s3://other, but node l1 keeps its backups in s3://backups/l1");
+                        "Device far is configured for s3://other, but node l1 keeps its backups in s3://backups/l1");
         assertThat(
                         need(new Fact.BucketState("l1", Optional.empty(), List.of(here), List.of()))
                                 .line())
@@ -152,8 +152,8 @@ class HealthChecksTest {
         assertThat(need.kind()).isEqualTo("missed-backup");
         assertThat(need.line())
                 .isEqualTo(
-                        "Client db1 has no good backup since 2026-03-03T02:30:01Z: the scheduled"
-                                + " one of 2026-03-04T02:30:00Z was missed. Next: holdfast backup db1");
+                        "Client db1 has no good backup since 2026-03-03T02:30:01Z: the backup"
+                                + " scheduled for 2026-03-04T02:30:00Z was missed. Next: holdfast backup db1");
     }
 
     @Test
@@ -162,8 +162,8 @@ class HealthChecksTest {
         assertThat(need.kind()).isEqualTo("failed-backup");
         assertThat(need.what())
                 .isEqualTo(
-                        "Client db1 has no good backup: the scheduled one of 2026-03-04T02:30:00Z"
-                                + " FAILED, \"no agent answers\"");
+                        "Client db1 has no good backup: the backup scheduled"
+                                + " for 2026-03-04T02:30:00Z FAILED, \"no agent answers\"");
     }
 
     @Test
@@ -181,9 +181,8 @@ class HealthChecksTest {
         assertThat(need.kind()).isEqualTo("failed-backup");
         assertThat(need.line())
                 .isEqualTo(
-                        "Client db1 has no good backup since 2026-03-03T02:30:01Z: the one of"
-                                + " 2026-03-04T08:00:00Z COMPLETE_WITH_WARNINGS, \"Source /b is not"
-                                + " there\". Next: holdfast jobs JOB");
+                        "Client db1 has no good backup since 2026-03-03T02:30:01Z: the backup of 2026-03-04T08:00:00Z"
+                                + " COMPLETE_WITH_WARNINGS, \"Source /b is not there\". Next: holdfast jobs JOB");
     }
 
     @Test
@@ -215,9 +214,9 @@ class HealthChecksTest {
                                 List.of("db1")));
         assertThat(need.line())
                 .isEqualTo(
-                        "Storage 127.10.11.44:6543 at site local has deleted nothing since"
-                                + " 2026-03-01T11:00:00Z: it waits for jobs that began before, of"
-                                + " client db1. Cancel what does not get on. Next: holdfast jobs");
+                        "Storage 127.10.11.44:6543 at site local has deleted nothing"
+                                + " since 2026-03-01T11:00:00Z: it waits for jobs that began before,"
+                                + " of client db1. Cancel any that are stuck. Next: holdfast jobs");
         assertThat(needs(new Fact.Undeletable("s", Site.DR, at("2026-03-02T11:00:00Z"), List.of())))
                 .isEmpty();
     }
@@ -231,7 +230,7 @@ class HealthChecksTest {
                                 Optional.empty(),
                                 Optional.of(at("2026-03-03T02:30:01Z"))));
         assertThat(need.what())
-                .contains("was left out: the one that began at 2026-03-03T02:30:01Z still goes on");
+                .contains("was skipped: the one started at 2026-03-03T02:30:01Z is still running");
         assertThat(need.next()).isEqualTo("holdfast jobs");
     }
 
@@ -271,7 +270,7 @@ class HealthChecksTest {
         assertThat(need(disk(90_000_000_000L, 10_000_000_000_000L, 0)).what()).contains("90.0 GB");
         assertThat(need(disk(50_000_000_000L, 250_000_000_000L, at("2026-03-07T00:00:00Z"))).what())
                 .endsWith(
-                        "free; as it went on in the last days, it is full at 2026-03-07T00:00:00Z");
+                        "free; at the recent growth rate it will be full at 2026-03-07T00:00:00Z");
     }
 
     @Test
@@ -341,15 +340,14 @@ class HealthChecksTest {
                                         "no answer")));
         assertThat(agent.what())
                 .isEqualTo(
-                        "The certificate of db1 (dr) has ended at 2026-03-01T00:00:00Z: no answer");
+                        "The certificate of db1 (dr) expired at 2026-03-01T00:00:00Z: no answer");
     }
 
     @Test
     void aNodeThatDoesNotAnswerIsReported() {
         assertThat(need(new Fact.UnreachableNode("d1", Site.DR, at("2026-03-04T11:00:00Z"))).what())
                 .isEqualTo(
-                        "Node d1 of site dr does not answer since 2026-03-04T11:00:00Z; start it"
-                                + " there");
+                        "Node d1 of site dr has not answered since 2026-03-04T11:00:00Z; start it there");
         assertThat(need(new Fact.UnreachableNode("d1", Site.DR, 0)).what())
                 .contains("has not answered yet");
         assertThat(needs(new Fact.UnreachableNode("d1", Site.DR, at("2026-03-04T11:59:30Z"))))
@@ -363,11 +361,11 @@ class HealthChecksTest {
         Need silent = need(new Fact.ActiveSilent(Site.LOCAL, before, false));
         assertThat(silent.what())
                 .startsWith(
-                        "Site local, which is active, does not answer since 2026-03-04T11:59:45Z")
+                        "Site local, which is active, has not answered since 2026-03-04T11:59:45Z")
                 .endsWith("if it is lost, take over");
         assertThat(silent.next()).isEqualTo("holdfast failover");
         assertThat(need(new Fact.ActiveSilent(Site.LOCAL, before, true)).what())
-                .contains("by itself");
+                .contains("automatically");
         assertThat(needs(new Fact.ActiveSilent(Site.LOCAL, at("2026-03-04T11:59:55Z"), false)))
                 .as("the line hiccups")
                 .isEmpty();
@@ -398,7 +396,7 @@ class HealthChecksTest {
     @Test
     void aSiteThatWaitsIsReported() {
         Need need = need(new Fact.UnconfirmedSite(Site.LOCAL, List.of("d1", "d2"), false));
-        assertThat(need.what()).contains("Site local takes no writes yet", "d1 or d2");
+        assertThat(need.what()).contains("Site local accepts no writes yet", "d1 or d2");
         assertThat(need.next()).isEqualTo("holdfast failover --site local");
         assertThat(need(new Fact.UnconfirmedSite(Site.LOCAL, List.of("d1"), true)).next())
                 .as("nobody can take over what has not begun")
@@ -429,8 +427,8 @@ class HealthChecksTest {
                                 Optional.empty()));
         assertThat(need.what())
                 .isEqualTo(
-                        "RPO AT RISK since 2026-03-04T11:00:00Z: replication is ASYNC, 12 changes"
-                                + " and 1 data piece with 3.4 kB are at one site only");
+                        "RPO AT RISK since 2026-03-04T11:00:00Z: replication is ASYNC,"
+                                + " 12 changes and 1 backup with 3.4 kB are at one site only");
         assertThat(need.next()).isEqualTo("holdfast storage list");
         Fact refused = new Fact.AtRisk("ASYNC", 0, 12, 1, 3_400, true, Optional.empty());
         assertThat(need(refused).what()).endsWith("writes are refused");
@@ -442,11 +440,11 @@ class HealthChecksTest {
     @Test
     void sitesThatAreNotSettledAreReported() {
         assertThat(need(new Fact.Fenced(Site.LOCAL, "2.dr", Site.DR)).what())
-                .startsWith("Site local was fenced by epoch 2.dr");
+                .startsWith("Site local was fenced by failover 2.dr");
         assertThat(need(new Fact.Returned(Site.LOCAL, 3)).next())
                 .isEqualTo("holdfast reconcile sign");
         assertThat(need(new Fact.Stuck("l1", "its log is closed")).what())
-                .isEqualTo("Node l1 does not get on: its log is closed");
+                .isEqualTo("Node l1 is stuck: its log is closed");
     }
 
     @Test
@@ -537,7 +535,7 @@ class HealthChecksTest {
                         new Need(
                                 "not-pushed",
                                 "method tar at site local",
-                                "Method tar cannot be brought to clients db1, db2, db3 at site local: There is no package",
+                                "Method tar cannot be delivered to clients db1, db2, db3 at site local: There is no package",
                                 "holdfast method show tar"));
     }
 }

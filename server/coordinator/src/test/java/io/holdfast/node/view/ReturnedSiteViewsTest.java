@@ -97,7 +97,10 @@ class ReturnedSiteViewsTest {
                         tuple("new", "ADDITIVE", "added there; its name is free here"),
                         tuple("renamed", "CONFLICT", "changed there; not changed here"),
                         tuple("127.10.11.99", "CONFLICT", "changed there; changed here too"),
-                        tuple("crit2", "OBSOLETE", "changed there; deleted here since the fork"));
+                        tuple(
+                                "crit2",
+                                "OBSOLETE",
+                                "changed there; deleted here since the failover"));
         Setting conflict = setting(active, ROW);
         assertThat(conflict.base().info()).containsValue("127.50.4.9");
         assertThat(conflict.theirs().info()).containsValue("127.50.4.10");

@@ -36,7 +36,7 @@ final class ControllerSupport {
         Caller caller = PeerAuthFilter.caller(request);
         if (caller.forwardedBy() != null) {
             throw new Forbidden(
-                    " " + what + " of " + caller + ": it is never sent on.",
+                    " " + what + " of " + caller + ": it is never forwarded.",
                     "Ask this node itself.");
         }
     }

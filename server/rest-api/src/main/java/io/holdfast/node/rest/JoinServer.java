@@ -135,7 +135,7 @@ public final class JoinServer implements AutoCloseable {
         if (!bound.isSuccess()) {
             door.close();
             throw new IOException(
-                    "The door for those who join cannot listen at "
+                    "The join service cannot listen at "
                             + at.getHostString()
                             + ":"
                             + at.getPort()
@@ -235,7 +235,7 @@ public final class JoinServer implements AutoCloseable {
             } else {
                 refuse(
                         HttpResponseStatus.NOT_FOUND,
-                        "This port is for those who join with a token");
+                        "This port only accepts join requests with a token");
             }
         }
 
@@ -256,7 +256,7 @@ public final class JoinServer implements AutoCloseable {
                             HttpResponseStatus.BAD_REQUEST,
                             "The request is not understood; compare the versions");
                 } catch (RuntimeException e) {
-                    LOG.error("Somebody could not join", e);
+                    LOG.error("A join request failed", e);
                     refuse(
                             HttpResponseStatus.INTERNAL_SERVER_ERROR,
                             "The node has failed; see its log");
@@ -273,7 +273,7 @@ public final class JoinServer implements AutoCloseable {
             if (script.isEmpty()) {
                 refuse(
                         HttpResponseStatus.GONE,
-                        "This line was used, or has expired. Ask for a new one");
+                        "This join command was used, or has expired. Ask for a new one");
                 return;
             }
             proven(invitation);
@@ -289,11 +289,11 @@ public final class JoinServer implements AutoCloseable {
             if (file.isEmpty()) {
                 refuse(
                         HttpResponseStatus.NOT_FOUND,
-                        "This node's installation has no packed agent");
+                        "This node's installation has no agent archive");
             } else if (!downloads.take(invitation)) {
                 refuse(
                         HttpResponseStatus.SERVICE_UNAVAILABLE,
-                        "Too many fetch the agent right now");
+                        "Too many agent downloads at the moment");
             } else {
                 channel.closeFuture().addListener(_ -> downloads.giveBack(invitation));
                 allow(DOWNLOAD_SECONDS);

@@ -110,7 +110,7 @@ final class PeerAuthFilter {
         return request.getCertificate()
                 .filter(X509Certificate.class::isInstance)
                 .map(X509Certificate.class::cast)
-                .orElseThrow(() -> new CertificateException("no client certificate came"));
+                .orElseThrow(() -> new CertificateException("no client certificate was sent"));
     }
 
     @RequestFilter
@@ -180,7 +180,7 @@ final class PeerAuthFilter {
                             + " "
                             + request.getPath()
                             + " on its own behalf",
-                    "Let an operator ask: the holdfast command signs what it changes.");
+                    "Send it as an operator: the holdfast command signs what it changes.");
         }
         return caller;
     }
@@ -245,7 +245,7 @@ final class PeerAuthFilter {
         if (!sentOn && !peer.equals(signer)) {
             throw new Forbidden(
                     " " + request + ": " + signer + " signed it, and " + peer + " sends it.",
-                    "An operator sends what it has signed itself.");
+                    "Operators may only send requests that they signed themselves.");
         }
         return new Caller(
                 signer.role(),

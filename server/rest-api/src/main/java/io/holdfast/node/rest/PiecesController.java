@@ -45,7 +45,7 @@ class PiecesController {
     @AllowOwners
     @Get("/{id}")
     PieceView one(HttpRequest<?> request, String id) {
-        UUID piece = ControllerSupport.uuid("data piece", id);
+        UUID piece = ControllerSupport.uuid("backup", id);
         return ControllerSupport.as(request, () -> api.piece(piece));
     }
 
@@ -53,7 +53,7 @@ class PiecesController {
     @AllowNodes("shows an operator what the leader knows")
     @Get("/{id}/header")
     SealedPiece header(HttpRequest<?> request, String id) {
-        UUID piece = ControllerSupport.uuid("data piece", id);
+        UUID piece = ControllerSupport.uuid("backup", id);
         return ControllerSupport.as(request, () -> api.sealedPiece(piece));
     }
 
@@ -68,7 +68,7 @@ class PiecesController {
             @QueryValue(defaultValue = "false") boolean recursive,
             @QueryValue @Nullable String via,
             @QueryValue @Nullable String grant) {
-        UUID piece = ControllerSupport.uuid("data piece", id);
+        UUID piece = ControllerSupport.uuid("backup", id);
         return ControllerSupport.as(
                 request,
                 () ->

@@ -60,7 +60,7 @@ final class RequestSignatureCheck {
         } catch (CertificateException e) {
             throw refused(
                     request,
-                    "its signer is no operator of this cluster: " + e.getMessage(),
+                    "its signer is not an operator of this cluster: " + e.getMessage(),
                     "Use the operator context that init wrote (--context).");
         }
         if (!request.isSignedFor(tls.identity().cluster())) {
@@ -78,7 +78,7 @@ final class RequestSignatureCheck {
                 throw refused(
                         request,
                         "its operation id was used for another request",
-                        "Give each wish an id of its own.");
+                        "Use a new id for each operation.");
             }
         }
         return signer;

@@ -72,7 +72,7 @@ final class RestErrorMapper {
                     new ApiException(
                                     ApiException.Kind.USAGE,
                                     String.valueOf(exception.getMessage()),
-                                    "Correct it and ask again.")
+                                    "Correct it and try again.")
                             .view());
         }
     }

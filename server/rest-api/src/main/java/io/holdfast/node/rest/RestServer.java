@@ -38,14 +38,11 @@ import java.util.stream.Collectors;
                         title = "holdfast",
                         version = "v1",
                         description =
-                                "A disaster-recovery-first backup cluster. Mutual TLS: the client's"
-                                        + " certificate carries the role operator or node. Who is asked"
-                                        + " to change something and does not lead sends it on only when"
-                                        + " the operator has signed it, as the holdfast command does."
-                                        + " What is changed is answered with its level, PROTECTED or"
-                                        + " UNPROTECTED with rpoAtRisk. Errors are ErrorView; 409"
-                                        + " refused by mode or epoch, 504 outcome unknown, 503"
-                                        + " certainly not done, try later."))
+                                "A disaster-recovery-first backup cluster. Mutual TLS: the client's certificate carries"
+                                        + " the role operator or node. A node that is not the leader forwards a change only when"
+                                        + " the operator has signed it, as the holdfast command does. Each change is answered"
+                                        + " with its level, PROTECTED or UNPROTECTED with rpoAtRisk. Errors are ErrorView; 409"
+                                        + " refused by mode or epoch, 504 outcome unknown, 503 certainly not done, try later."))
 public final class RestServer implements AutoCloseable {
     /** Property that the beans of this package require. */
     static final String ENABLED = "holdfast.rest";

@@ -516,7 +516,7 @@ public final class FakeNodeApi implements CoreApi, CatalogApi, HistoryApi {
     public PieceView piece(UUID id) {
         if (id.equals(JOB)) {
             throw new ApiException(
-                    ApiException.Kind.NOT_FOUND, "No catalog knows a data piece " + id, "");
+                    ApiException.Kind.NOT_FOUND, "No catalog knows a backup " + id, "");
         }
         return answer("piece " + id, onePiece());
     }
@@ -836,11 +836,11 @@ public final class FakeNodeApi implements CoreApi, CatalogApi, HistoryApi {
                         + request.operator()
                         + " "
                         + request.reason(),
-                List.of(new ExpiryView(PIECE, NOON, true, "operator", "expired by name")));
+                List.of(new ExpiryView(PIECE, NOON, true, "operator", "expired manually")));
     }
 
     private static final EndingView ENDING =
-            new EndingView(PIECE, "data piece of crit", NOON, NOON, "operator", "wrong folder");
+            new EndingView(PIECE, "backup of crit", NOON, NOON, "operator", "wrong folder");
 
     @Override
     public List<EndingView> endings() {

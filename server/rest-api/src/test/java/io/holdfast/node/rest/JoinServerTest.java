@@ -177,7 +177,7 @@ class JoinServerTest {
         for (TlsMaterial impostor : List.of(foreign, borrowedRoot, PKI.of("agent", "stolen"))) {
             open(impostor);
             assertThatThrownBy(() -> new JoinClient(token, temp, _ -> {}).claim())
-                    .hasMessageContaining("No node has taken");
+                    .hasMessageContaining("No node accepted");
             door.close();
         }
         assertThat(knocks).isEmpty();

@@ -157,7 +157,7 @@ class SignedRequestTest {
         HttpResponse<String> answer = send(ADA, d1, "POST", EXPIRIES, BODY, Map.of());
         assertThat(answer.statusCode()).as(answer.body()).isEqualTo(409);
         assertThat(answer.body())
-                .contains("node d1 does not carry it out itself", "https://127.0.0.1:" + l1.port());
+                .contains("node d1 must forward it", "https://127.0.0.1:" + l1.port());
         assertThat(LEADER.asked).isEmpty();
         assertThat(send(ADA, l1, "POST", EXPIRIES, BODY, Map.of()).statusCode()).isEqualTo(200);
         assertThat(LEADER.asked).singleElement().asString().endsWith(" as operator ada");
@@ -234,7 +234,7 @@ class SignedRequestTest {
                             EXPIRIES,
                             BODY,
                             signed(signer, EXPIRIES, BODY, now(), id())),
-                    "no operator of this cluster");
+                    "not an operator of this cluster");
         }
         assertRefused(
                 send(
@@ -297,7 +297,7 @@ class SignedRequestTest {
         String path = "/api/v1/failover";
         String body = "{\"force\":true}";
         Map<String, String> headers = signed(ADA, path, body, now(), id());
-        assertRefused(send(D1, l1, "POST", path, body, headers), "never sent on");
+        assertRefused(send(D1, l1, "POST", path, body, headers), "never forwarded");
         assertThat(send(ADA, l1, "POST", path, body, headers).statusCode()).isEqualTo(200);
     }
 }

@@ -61,7 +61,7 @@ public final class AccountSelfService {
                         .flatMap(sessions::opened)
                         .orElseThrow(() ->
                                 new SignInDenied(
-                                        "This link was used, has ended, or is not whole. An administrator makes a new one: holdfast user set NAME --reset"));
+                                        "This link is used, expired or incomplete. An administrator can create a new one: holdfast user set NAME --reset"));
         signIns.requireRightDoor(session.account);
         return session;
     }
@@ -124,7 +124,7 @@ public final class AccountSelfService {
                 .isEmpty()) {
             signIns.note(
                     session.name(), "change own account", Deed.Result.REFUSED, "wrong password");
-            throw new SignInDenied("That is not your present password. Nothing was changed.");
+            throw new SignInDenied("That is not your current password. Nothing was changed.");
         }
     }
 

@@ -45,7 +45,7 @@ final class FailedAttemptCounter {
                     Math.min(LONGEST.toSeconds(), FIRST.toSeconds() << Math.min(wrong - free, 10));
             if (since.toSeconds() < pause) {
                 throw new SignInDenied(
-                        "Too many wrong tries. Try again in "
+                        "Too many failed attempts. Try again in "
                                 + (pause - since.toSeconds())
                                 + " s, or at another node.",
                         true);

@@ -127,11 +127,11 @@ public record IdToken(String who, String key) {
         require(
                 set.getExpirationTime() != null
                         && now.minus(CLOCKS).isBefore(set.getExpirationTime().toInstant()),
-                "an end after " + now);
+                "an expiry after " + now);
         require(
                 set.getNotBeforeTime() == null
                         || now.plus(CLOCKS).isAfter(set.getNotBeforeTime().toInstant()),
-                "a beginning before " + now);
+                "a start before " + now);
         require(nonce.equals(claims.get("nonce")), "the nonce of this sign-in");
         return set;
     }

@@ -46,7 +46,7 @@ final class OidcHttpClient implements AutoCloseable {
             context.init(null, trust.getTrustManagers(), null);
             return context;
         } catch (GeneralSecurityException e) {
-            throw new IOException("its authority cannot be used: " + e.getMessage(), e);
+            throw new IOException("its CA certificate cannot be used: " + e.getMessage(), e);
         }
     }
 
@@ -86,14 +86,14 @@ final class OidcHttpClient implements AutoCloseable {
         } catch (ExecutionException e) {
             throw new IOException(
                     e.getCause() instanceof ConnectException
-                            ? "it is not reached"
+                            ? "it is unreachable"
                             : com.google.common.base.Throwables.getRootCause(e).getMessage(),
                     e);
         } catch (TimeoutException e) {
             throw new IOException("it has not answered for " + PATIENCE.toSeconds() + " s", e);
         } catch (InterruptedException e) {
             Thread.currentThread().interrupt();
-            throw new IOException("this node stops", e);
+            throw new IOException("this node is stopping", e);
         }
     }
 

@@ -93,7 +93,7 @@ public final class PortalSignInService implements PortalSessions {
             if (sessions.register.mbr().isEmpty()) {
                 throw new ApiException(
                         ApiException.Kind.UNAVAILABLE,
-                        "This node has not received the cluster's record yet",
+                        "This node has not received the cluster state yet",
                         "Ask another one");
             }
             return find(cookie).orElseThrow(PortalSessions::noSession);

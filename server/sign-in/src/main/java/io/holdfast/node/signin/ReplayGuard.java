@@ -48,7 +48,7 @@ final class ReplayGuard implements AutoCloseable {
             }
         } catch (IOException | IllegalArgumentException e) {
             LOG.warn(
-                    "{} cannot be read: sessions that were ended here while nobody led may go on until their time is over: {}",
+                    "{} cannot be read: sessions that were ended here without a leader may stay valid until they expire: {}",
                     file,
                     e.toString());
         }
@@ -108,7 +108,10 @@ final class ReplayGuard implements AutoCloseable {
             try {
                 accounts.spend(account, marks);
             } catch (ApiException e) {
-                LOG.debug("What account {} has used up is told later: {}", account, e.getMessage());
+                LOG.debug(
+                        "Used codes and sessions of account {} will be recorded later: {}",
+                        account,
+                        e.getMessage());
             }
         });
     }
@@ -139,7 +142,7 @@ final class ReplayGuard implements AutoCloseable {
             DurableFile.writePrivate(file, all.build().print().getBytes(StandardCharsets.UTF_8));
         } catch (IOException e) {
             LOG.warn(
-                    "Ended sessions and used codes are in memory alone until the record has them: {}",
+                    "Ended sessions and used codes are in memory alone until the cluster state has them: {}",
                     e.toString());
         }
     }

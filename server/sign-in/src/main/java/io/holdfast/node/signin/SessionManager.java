@@ -167,7 +167,7 @@ public final class SessionManager implements AutoCloseable {
         UserAccount account = claim.account();
         AccountSecrets secrets =
                 account.wallet(claim.opener())
-                        .orElseThrow(() -> new CertificateException("it was sealed anew"));
+                        .orElseThrow(() -> new CertificateException("it was encrypted again"));
         List<X509Certificate> chain = account.chain();
         if (!node.signer(chain, PeerIdentity.OPERATOR).id().equals(account.name())) {
             throw new IOException("its certificate is somebody else's");

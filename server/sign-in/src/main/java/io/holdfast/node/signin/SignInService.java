@@ -114,7 +114,7 @@ public final class SignInService {
     void requireRecord() throws SignInDenied {
         if (sessions.register.mbr().isEmpty()) {
             throw new SignInDenied(
-                    "This node has not received the cluster's record yet. Try again in some seconds, or at another node.");
+                    "This node has not received the cluster state yet. Try again in some seconds, or at another node.");
         }
     }
 
@@ -172,7 +172,7 @@ public final class SignInService {
                 factor.judge(code, now)
                         .orElseThrow(() ->
                                 new SignInDenied(
-                                        "That code is wrong. If the next one is, too, a clock may be: at this node it is "
+                                        "That code is wrong. If the next one fails too, check the clocks: at this node it is "
                                                 + LocalTime.ofInstant(now, ZoneOffset.UTC)
                                                         .truncatedTo(ChronoUnit.SECONDS)
                                                 + " UTC."));
@@ -203,7 +203,7 @@ public final class SignInService {
             throw new SignInDenied(
                     "The certificate of "
                             + account.name()
-                            + " is revoked, or not valid now. An administrator sees why: holdfast user list");
+                            + " is revoked, or not valid now. An administrator can check: holdfast user list");
         }
         note(account.name(), LOG_IN, Deed.Result.DONE, how);
         return in;
@@ -224,7 +224,7 @@ public final class SignInService {
                     claim.map(c -> c.account().name()).orElse(STRANGER),
                     "use a token",
                     Deed.Result.REFUSED,
-                    "It has ended, was revoked, or never was one.");
+                    "It is expired, revoked or invalid.");
         }
         return session;
     }
@@ -241,7 +241,7 @@ public final class SignInService {
                 account.map(UserAccount::name).orElse(STRANGER),
                 LOG_IN,
                 Deed.Result.REFUSED,
-                why.isEarly() ? "Too many tries." : why.getMessage());
+                why.isEarly() ? "Too many attempts." : why.getMessage());
         return why;
     }
 

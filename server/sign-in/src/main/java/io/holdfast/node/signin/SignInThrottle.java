@@ -100,7 +100,7 @@ final class SignInThrottle {
         }
         if (!turn.completeOnTimeout(false, PATIENCE.toSeconds(), TimeUnit.SECONDS).join()) {
             throw new SignInDenied(
-                    "Too many sign in at this node right now. Try again, or at another node.",
+                    "Too many sign-ins at this node right now. Try again, or at another node.",
                     true);
         }
         try {

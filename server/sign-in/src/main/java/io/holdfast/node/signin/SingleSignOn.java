@@ -128,7 +128,7 @@ public final class SingleSignOn {
                                     new SignInDenied(
                                             "That sign-in took too long, or was begun in another browser. Try again."));
             if (code.isBlank()) {
-                throw new SignInDenied("The provider has not let you in.");
+                throw new SignInDenied("The provider denied the sign-in.");
             }
             IdToken token =
                     talk(
@@ -145,7 +145,7 @@ public final class SingleSignOn {
                             new SignInDenied(
                                     "The provider knows you as "
                                             + token.who()
-                                            + ", who is no user here. Ask an administrator to add you."));
+                                            + ", who is not a user here. Ask an administrator to add you."));
             SealingKey opener =
                     provider.opener(own, token.key(), sessions.nodesKey)
                             .orElseThrow(() ->
@@ -214,7 +214,8 @@ public final class SingleSignOn {
         var _ = tries.begin(SignInThrottle.source(from), sessions.notes.clock().instant());
         if (!calls.tryAcquire()) {
             throw new SignInDenied(
-                    "Too many wait for the provider. Try again, or sign in with a password.", true);
+                    "Too many sign-ins are waiting for the provider. Try again, or sign in with a password.",
+                    true);
         }
         try (OidcHttpClient line = new OidcHttpClient(provider)) {
             JsonView discovered =
@@ -225,7 +226,8 @@ public final class SingleSignOn {
                             .view();
             if (!discovered.string("issuer").equals(provider.issuer())) {
                 throw new IOException(
-                        "it calls itself " + Ascii.truncate(discovered.string("issuer"), 200, "…"));
+                        "it reports the issuer "
+                                + Ascii.truncate(discovered.string("issuer"), 200, "…"));
             }
             return talk.with(line, discovered);
         } catch (IOException | IllegalArgumentException e) {
@@ -238,7 +240,7 @@ public final class SingleSignOn {
                             + provider.issuer()
                             + " has failed: "
                             + why
-                            + ". Users with a password can sign in all the same.");
+                            + ". Users with a password can still sign in.");
         } finally {
             calls.release();
         }

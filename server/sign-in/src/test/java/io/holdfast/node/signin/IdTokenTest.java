@@ -42,7 +42,7 @@ class IdTokenTest {
                             Map.of("azp", "wiki"),
                             "an end",
                             Map.of("exp", 1_000),
-                            "a beginning",
+                            "a start",
                             Map.of("nbf", 99_999_999_999L),
                             "nonce",
                             Map.of("nonce", "m"),

@@ -63,7 +63,7 @@ final class GridEngineLoader {
                     .resolve("../../grid")
                     .normalize();
         } catch (URISyntaxException e) {
-            throw new IOException("This program does not know where it lies", e);
+            throw new IOException("This program cannot find its installation folder", e);
         }
     }
 }

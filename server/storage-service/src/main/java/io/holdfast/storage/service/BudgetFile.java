@@ -47,7 +47,7 @@ final class BudgetFile {
             lines.forEach(this::take);
         } catch (IOException | RuntimeException e) {
             log.warn(
-                    "What clients have sent is counted anew, in part: {} cannot be read: {}",
+                    "What clients have sent is counted again, in part: {} cannot be read: {}",
                     file,
                     e.toString());
         }

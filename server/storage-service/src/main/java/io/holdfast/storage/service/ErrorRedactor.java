@@ -55,7 +55,7 @@ final class ErrorRedactor extends ClientFrameScope.ForwardingFrames {
         String what =
                 thrown instanceof IOException || thrown instanceof UncheckedIOException
                         ? "The storage could not read or write: its disk or its bucket fails"
-                        : "The storage has met an error of its program";
+                        : "The storage had an internal error";
         return Status.UNKNOWN.withDescription(what + SEE).asRuntimeException();
     }
 }

@@ -179,8 +179,7 @@ final class FrameUploadHandler implements StreamObserver<PooledPutRequest> {
         if (!agent) {
             if (store.usage().roomBytes() < bytes) {
                 throw new StoreException.Full(
-                        "No space left on the storage's disk but what its node needs; see: holdfast"
-                                + " status");
+                        "No space left on the storage's disk except its node's reserve; see: holdfast status");
             }
             return;
         }
@@ -221,7 +220,7 @@ final class FrameUploadHandler implements StreamObserver<PooledPutRequest> {
             alarms.raise(
                     peer.uri(),
                     SecurityAlarms.NO_FRAME,
-                    "Job %s of client %s is served no more by this storage. %s"
+                    "Job %s of client %s is no longer served by this storage. %s"
                             .formatted(
                                     sessions.bar(session),
                                     session.ticket.getFields().getClientName(),

@@ -208,7 +208,7 @@ public final class GcClient {
                 bytes += line.getSerializedSize();
                 if (bytes > MAX_EXPLAINED_BYTES) {
                     throw new RemoteException.Unknown(
-                            "The storage explains itself without end: more than "
+                            "The storage sent too long a report: more than "
                                     + MAX_EXPLAINED_BYTES
                                     + " bytes",
                             null);

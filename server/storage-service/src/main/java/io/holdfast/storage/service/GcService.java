@@ -355,9 +355,9 @@ public final class GcService extends CollectorGrpc.CollectorImplBase implements 
                 throw RpcErrors.status(
                         ErrorDetail.Code.UNAVAILABLE,
                         now == null
-                                ? "This storage stops"
-                                : "Mark or sweep " + now.run() + " is under way at this storage",
-                        "Order again when it has ended",
+                                ? "This storage is stopping"
+                                : "Mark or sweep " + now.run() + " is in progress at this storage",
+                        "Try again when it has ended",
                         null);
             }
             if (now == null) {
@@ -428,10 +428,8 @@ public final class GcService extends CollectorGrpc.CollectorImplBase implements 
                                     .orElseThrow(() ->
                                             RpcErrors.status(
                                                     ErrorDetail.Code.UNAVAILABLE,
-                                                    "Another verification is under way at this"
-                                                            + " storage",
-                                                    "Ask again when it has ended; it ends by itself"
-                                                            + " a minute after its command did",
+                                                    "Another verification is in progress at this storage",
+                                                    "Try again when it has ended; it ends automatically a minute after its command did",
                                                     null));
                     return VerifyReply.newBuilder()
                             .setEnded(now.ended())
@@ -456,9 +454,8 @@ public final class GcService extends CollectorGrpc.CollectorImplBase implements 
             replies.onError(
                     RpcErrors.status(
                             ErrorDetail.Code.UNAVAILABLE,
-                            "This storage looks already for what would be deleted, for somebody"
-                                    + " else",
-                            "Ask again in a moment",
+                            "A garbage collection dry run is already in progress at this storage",
+                            "Try again in a moment",
                             null));
             return;
         }

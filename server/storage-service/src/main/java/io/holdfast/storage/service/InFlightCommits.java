@@ -42,8 +42,8 @@ final class InFlightCommits {
         if (!begin(piece, ended)) {
             throw RpcErrors.status(
                     ErrorDetail.Code.UNAVAILABLE,
-                    "The storage is still proving that piece " + piece + " is whole",
-                    "Ask again later",
+                    "The storage is still verifying backup " + piece,
+                    "Try again later",
                     null);
         }
         try {
@@ -82,7 +82,7 @@ final class InFlightCommits {
                 if (round == ROUNDS || now.equals(before)) {
                     throw e; // it is the piece that is wrong, and asking again changes nothing
                 }
-                log.warn("While a piece was proved: {}", now);
+                log.warn("While a backup was proved: {}", now);
                 before = now;
             }
         }

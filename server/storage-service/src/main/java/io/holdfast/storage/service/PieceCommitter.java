@@ -184,7 +184,7 @@ final class PieceCommitter {
         }
         if (request.getProveOnly()) {
             throw RpcErrors.refused(
-                    "Only a pool proves a piece without keeping it", "Correct the sender");
+                    "Only a pool proves a backup without keeping it", "Correct the sender");
         }
         if (!writes(session.purpose, session.ticket)) {
             require(this::stays, true);

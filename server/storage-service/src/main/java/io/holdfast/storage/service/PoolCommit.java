@@ -113,8 +113,8 @@ final class PoolCommit {
         if (missing.isEmpty()) {
             throw RpcErrors.status(
                     ErrorDetail.Code.UNAVAILABLE,
-                    "The members of the pool are still being given the piece's manifest",
-                    "Ask again later",
+                    "The members of the pool are still being given the backup's manifest",
+                    "Try again later",
                     null);
         }
         return missing;
@@ -170,7 +170,7 @@ final class PoolCommit {
                         .flatMap(pool -> pool.member(node))
                         .orElseThrow(() ->
                                 new RemoteException.Unavailable(
-                                        "it is no member of this pool", null));
+                                        "it is not a member of this pool", null));
         return seat.dial(member)
                 .proveShare(asked.toBuilder().setSession(request.getMembersOrThrow(node)).build());
     }
@@ -181,7 +181,7 @@ final class PoolCommit {
         if (why instanceof RemoteException.Refused refused && !PoolSession.isGone(why)) {
             throw RpcErrors.status(
                     refused.code(),
-                    "Storage " + node + " of the pool has refused the piece: " + refused.code(),
+                    "Storage " + node + " of the pool has refused the backup: " + refused.code(),
                     "The log of node " + self + " says more",
                     refused.maxEpoch().orElse(null));
         }

@@ -92,7 +92,7 @@ final class SessionRegistry {
                 throw RpcErrors.refused(
                         "This backup would send more than the "
                                 + ticket.getMaxBytes()
-                                + " bytes that are left of its client's quota, or without one of the job's own limit",
+                                + " bytes that are left of its client's quota, or, without a quota, of the job's own limit",
                         "See: holdfast client show "
                                 + ticket.getFields().getClientName()
                                 + ". Raise its --quota, or back up less");
@@ -272,17 +272,18 @@ final class SessionRegistry {
                         : spent(WireCodec.uuid(ticket.getJob(), "job id"));
         if (spent.over) {
             throw RpcErrors.refused(
-                    "Job " + spent.job + " is over, and its ticket with it", "Order the job again");
+                    "Job " + spent.job + " has ended, and its ticket has expired",
+                    "Run the job again");
         }
         if (spent.barred) {
             throw RpcErrors.refused(
-                    "Job " + spent.job + " has sent what is no frame, and is served no more",
-                    "Check the client's machine, then order the job again");
+                    "Job " + spent.job + " has sent invalid data, and is no longer served",
+                    "Check the client's machine, then run the job again");
         }
         if (spent.opened >= MAX_OPENED) {
             throw RpcErrors.refused(
                     "Job " + spent.job + " has opened " + MAX_OPENED + " sessions",
-                    "Order the job again");
+                    "Run the job again");
         }
         ClientBudget budget = budgets.of(peer);
         if (!budget.allows(Kind.SESSIONS, 1) || open.size() >= budgets.limits.sessions()) {

@@ -603,10 +603,10 @@ public final class StorageService implements BindableService, JobSessions, AutoC
     private PieceReply piece(PieceRequest request) throws IOException {
         check.acceptStale(request.getContext());
         PeerIdentity.currentIn(
-                Set.of(PeerIdentity.NODE, PeerIdentity.STORAGE), "a piece by its id");
+                Set.of(PeerIdentity.NODE, PeerIdentity.STORAGE), "a backup by its id");
         ChunkId id = WireCodec.chunkId(request.getHeader());
         if (!store.holdsPiece(id)) {
-            throw new StoreException.Missing("No data piece " + id + " was committed here");
+            throw new StoreException.Missing("No backup " + id + " was committed here");
         }
         LogPosition end = store.durableEnd();
         byte[] frame = store.read(id);

@@ -504,14 +504,14 @@ class CompromisedAgentTest extends StorageContract {
         assertThat(service.openSessions()).isZero();
         refused(() -> evil().missing(session, any), ErrorDetail.Code.NOT_FOUND);
         assertThat(refused(() -> open(backupTicket(1, "evil")), ErrorDetail.Code.REFUSED))
-                .hasMessageContaining("is over");
+                .hasMessageContaining("has ended");
     }
 
     @Test
     void aTicketThatWasKeptEndsWithItsJob() {
         service.end(List.of(WireCodec.uuid(backupTicket(1, "evil").getJob(), "job")));
         assertThat(refused(() -> open(backupTicket(1, "evil")), ErrorDetail.Code.REFUSED))
-                .hasMessageContaining("is over");
+                .hasMessageContaining("has ended");
     }
 
     /** What it reads is pinned, and what is pinned after the end of a session would never be let go. */
@@ -697,7 +697,7 @@ class CompromisedAgentTest extends StorageContract {
                         refused(
                                 () -> open(backupTicket(2, "evil"), new UUID(8, 2)),
                                 ErrorDetail.Code.REFUSED))
-                .hasMessageContaining("is over");
+                .hasMessageContaining("has ended");
         assertThat(service.end(List.of(new UUID(8, 1))).getFirst()).isGreaterThan(100_000);
     }
 
@@ -873,7 +873,7 @@ class CompromisedAgentTest extends StorageContract {
         StorageSession session = open(backupTicket(1, "evil"));
         assertThatThrownBy(() -> putAll(evil(), session, List.of(TestFrames.data(1, 9))))
                 .isInstanceOf(RemoteException.Unknown.class)
-                .hasMessageContaining("an error of its program")
+                .hasMessageContaining("an internal error")
                 .hasMessageNotContaining("read or write")
                 .hasMessageNotContaining("s3:");
     }

@@ -64,7 +64,7 @@ class FolderStorageTest extends StorageContract {
                 });
         refused(() -> putAll(agent(), beside, List.of(frame)), ErrorDetail.Code.NOT_FOUND);
         assertThat(refused(() -> backup(agent()), ErrorDetail.Code.REFUSED))
-                .hasMessageContaining("has sent what is no frame");
+                .hasMessageContaining("has sent invalid data");
         putAll(agent(), otherJob, List.of(frame));
     }
 

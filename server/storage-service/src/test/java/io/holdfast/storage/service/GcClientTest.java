@@ -86,7 +86,7 @@ class GcClientTest {
                                         ExplainRequest.newBuilder(),
                                         line -> heard.addAndGet(line.getSerializedSize())))
                         .isInstanceOf(RemoteException.Unknown.class)
-                        .hasMessageContaining("without end");
+                        .hasMessageContaining("too long a report");
                 assertThat(heard).hasValueLessThanOrEqualTo(64L << 20);
             } finally {
                 channel.shutdownNow();

@@ -60,7 +60,7 @@ class TokenApiProxy {
                 || ConsoleAuthenticator.session(visit).way() != AccountView.Way.TOKEN) {
             return error(
                             ApiException.forbidden(
-                                    "Refused: the header 'Authorization: Bearer TOKEN' is missing, or its token has ended, was revoked, or never was one.",
+                                    "Refused: the header 'Authorization: Bearer TOKEN' is missing, or its token is expired, revoked or invalid.",
                                     "See: holdfast token list"))
                     .status(HttpStatus.UNAUTHORIZED)
                     .header("WWW-Authenticate", "Bearer");

@@ -42,13 +42,14 @@ public record RolesField(List<String> held) {
     /** What stands below it. */
     public static String about(Role role) {
         return switch (role) {
-            case VIEWER -> "Looks, and changes nothing.";
-            case RESTORE_OPERATOR -> "Finds files and gets them back.";
-            case BACKUP_OPERATOR -> "Starts backups; looks after clients, schedules and policies.";
-            case DR_OPERATOR -> "Takes over, restores, and finds the way home.";
+            case VIEWER -> "Read-only access.";
+            case RESTORE_OPERATOR -> "Finds and restores files.";
+            case BACKUP_OPERATOR -> "Starts backups; manages clients, schedules and policies.";
+            case DR_OPERATOR -> "Runs failovers, restores and failbacks.";
             case SECURITY_OFFICER -> "Reads the audit log, approves and revokes; reads no file.";
             case ADMINISTRATOR -> "May do everything.";
-            case DATA_OWNER -> "Uses the portal, and not this console. Goes with no other role.";
+            case DATA_OWNER ->
+                    "Uses the portal, and not this console. Cannot be combined with other roles.";
         };
     }
 }

@@ -45,7 +45,7 @@ public record AlertsPage(List<Need> needs, Optional<List<Channel>> routes) {
                 alert.name(),
                 to,
                 (alert.severity() == AlertResource.Severity.CRITICAL
-                                ? "What is critical"
+                                ? "Critical problems"
                                 : "Everything")
                         + alert.owner().map(o -> ", of the clients of " + o).orElse("")
                         + alert.group().map(g -> ", of group " + g).orElse(""),
@@ -63,11 +63,11 @@ public record AlertsPage(List<Need> needs, Optional<List<Channel>> routes) {
     public String title() {
         boolean deaf = routes.filter(List::isEmpty).isPresent();
         return needs.isEmpty()
-                ? "Nothing needs anybody" + (deaf ? ", but nobody would be told" : "")
+                ? "Nothing needs attention" + (deaf ? ", but nobody would be notified" : "")
                 : PageFormat.count(needs.size(), "thing")
                         + (needs.size() == 1 ? " needs" : " need")
-                        + " somebody"
-                        + (deaf ? ", and nobody is told" : "");
+                        + " attention"
+                        + (deaf ? ", and nobody is notified" : "");
     }
 
     /** What a test has shown, in a sentence. */

@@ -71,7 +71,7 @@ public record AuditLogPage(Filters asked, AuditApi.AuditPage found) {
     /** The state in a sentence. */
     public String title() {
         return (found.size() == 0
-                        ? "The audit log has not begun"
+                        ? "The audit log is empty"
                         : "The audit log has "
                                 + PageFormat.count(found.size())
                                 + (found.size() == 1 ? " entry" : " entries"))
@@ -80,7 +80,7 @@ public record AuditLogPage(Filters asked, AuditApi.AuditPage found) {
                         : "; "
                                 + PageFormat.count(found.waiting())
                                 + (found.waiting() == 1 ? " waits" : " wait")
-                                + " to enter");
+                                + " to be written");
     }
 
     /** What waits, then what has entered; newest first. */
@@ -101,10 +101,10 @@ public record AuditLogPage(Filters asked, AuditApi.AuditPage found) {
     public static String verdict(List<AuditApi.AuditProof> proofs) {
         long answered = proofs.stream().filter(AuditApi.AuditProof::answered).count();
         return proofs.stream().anyMatch(p -> p.answered() && !p.problems().isEmpty())
-                ? "The audit log is not whole"
+                ? "The audit log is not intact"
                 : answered == proofs.size()
-                        ? "The audit log is whole at every node"
-                        : "The audit log is whole at "
+                        ? "The audit log is intact at every node"
+                        : "The audit log is intact at "
                                 + answered
                                 + " of "
                                 + proofs.size()

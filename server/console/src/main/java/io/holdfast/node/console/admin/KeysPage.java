@@ -66,10 +66,10 @@ public record KeysPage(
         return soon > 0
                 ? PageFormat.count(soon, "certificate") + " must be renewed"
                 : unknown > 0
-                        ? "No certificate is known to end soon; "
+                        ? "No certificate is known to expire soon; "
                                 + PageFormat.count(unknown)
-                                + " could not be seen"
-                        : "No certificate ends soon";
+                                + " could not be checked"
+                        : "No certificate expires soon";
     }
 
     /** Whether a key can be removed. */
@@ -85,7 +85,7 @@ public record KeysPage(
     /** What has become of an invitation. */
     public static String state(Invitation invitation, Instant now) {
         return invitation.isTaken()
-                ? "taken, not finished"
+                ? "used, not finished"
                 : now.isAfter(invitation.until()) ? "expired" : "not used";
     }
 }

@@ -26,14 +26,14 @@ public record SettingsPage(
 
     static String title(String replication, boolean refuses, String takeover) {
         return replication.equals("NONE")
-                ? "This cluster has one site, so nobody can take over"
+                ? "This cluster has one site, so failover is not possible"
                 : "Without the other site, "
-                        + (refuses ? "changes are refused" : "work goes on")
+                        + (refuses ? "changes are refused" : "work continues")
                         + "; a takeover "
                         + switch (takeover) {
-                            case "off" -> "needs a person";
-                            case "metadata" -> "comes by itself";
-                            default -> "comes by itself if it loses no backup";
+                            case "off" -> "is manual";
+                            case "metadata" -> "is automatic";
+                            default -> "is automatic if it loses no backup";
                         };
     }
 

@@ -21,7 +21,7 @@ public record ApprovalQueuePage(ApprovalApi.Approvals all, String name, Rights r
             return waiting(all.waiting().size()) + " for a second person";
         }
         if (!all.on()) {
-            return "One person alone can end backups";
+            return "One person alone can delete backups";
         }
         return rights.may(Permission.APPROVE)
                 ? "Nothing waits for a second person"
@@ -38,8 +38,8 @@ public record ApprovalQueuePage(ApprovalApi.Approvals all, String name, Rights r
             return "";
         }
         return all.people().size() == 2
-                ? "While one of the two is away, nothing can be approved. Let a third person ask to count."
-                : "Fewer than two people count, so nothing can be approved. An administrator who asks to count can approve that alone after 14 days.";
+                ? "While one of the two is away, nothing can be approved. Add a third approver."
+                : "There are fewer than two approvers, so nothing can be approved. An administrator who asks to become one can approve that alone after 14 days.";
     }
 
     /** Whether who looks can ask to be on the list. One who is on it may have a new key by now. */

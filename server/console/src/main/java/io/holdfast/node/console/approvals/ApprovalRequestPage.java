@@ -34,7 +34,7 @@ public record ApprovalRequestPage(ApprovalApi.Request request, @Nullable ApiExce
                 switch (saved.result().state()) {
                     case WAITING -> "Signed; it needs one more person";
                     case DONE -> "Approved and carried out";
-                    case REJECTED, LAPSED -> "Ended; nothing of it was done";
+                    case REJECTED, LAPSED -> "Closed without being carried out";
                 };
         return what + (saved.level() == Level.PROTECTED ? "" : " (saved at one site only)");
     }

@@ -34,7 +34,7 @@ class BackupPages {
         return visit.done(
                 "/jobs/" + id,
                 switch (visit.api().cancelJob(id).state()) {
-                    case OPEN -> "Asked to stop";
+                    case OPEN -> "Cancellation requested";
                     case CANCELLED -> "Cancelled";
                     case COMPLETE, COMPLETE_WITH_WARNINGS, FAILED, CHECKPOINTED ->
                             "It had ended already";

@@ -166,7 +166,7 @@ public record ClientPage(
                 .orElse(
                         expiry != null
                                 ? PageFormat.date(expiry)
-                                : point.byPolicy() ? "by its policy" : "for ever");
+                                : point.byPolicy() ? "by its policy" : "forever");
     }
 
     /** The beginning of each day, in epoch seconds. */

@@ -66,7 +66,7 @@ public record ClientsPage(
                 + " of "
                 + PageFormat.count(inUse.size(), "client")
                 + (hasTwoSites
-                        ? " can be restored to the newest point at both sites"
+                        ? " can be restored from the newest backup at both sites"
                         : " can be restored");
     }
 
@@ -119,12 +119,12 @@ public record ClientsPage(
         if (!client.atBoth()
                 && client.points() >= 0
                 && client.pointsAtOneSite() >= client.points()) {
-            return "no point at both sites";
+            return "no backup at both sites";
         }
         if (!client.retired()
                 && (resource(client).drAddress().isPresent()
                         || resource(client).isAtNeitherSite())) {
-            return "backups go on";
+            return "backups continue";
         }
         return client.critical() && !client.retired()
                 ? "no address at DR"

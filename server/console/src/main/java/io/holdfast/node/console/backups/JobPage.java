@@ -37,31 +37,31 @@ public record JobPage(
             List.of(
                     new Hint(
                             "agent did not answer",
-                            "Its agent is stopped, or the machine or the way to it is down. On the machine:",
+                            "Its agent is stopped, or the machine or the network is down. On the machine:",
                             "sudo systemctl status --all 'holdfast-agent@*'"),
                     new Hint(
                             "no space|is full",
-                            "A disk is full. See what fills the stores, and what could go:",
+                            "A disk is full. See what fills the stores, and what can be freed:",
                             "holdfast gc --dry-run"),
                     new Hint(
                             "permission denied",
-                            "The agent's user may not read or write there. See as whom it runs, on the machine:",
+                            "The agent's user may not read or write there. Check which user it runs as, on the machine:",
                             "systemctl show 'holdfast-agent@*' --property Id,User"),
                     new Hint(
                             "no such file|does not exist|not mounted",
-                            "A folder is not there. Mount its disk, or correct the client's sources. On the machine:",
+                            "A folder is missing. Mount its disk, or correct the client's sources. On the machine:",
                             "findmnt"),
                     new Hint(
                             "certificate|revoked",
-                            "One side does not trust the other. See whose certificate has ended:",
+                            "One side does not trust the other. See whose certificate has expired:",
                             "holdfast certificates"),
                     new Hint(
                             "corrupt|damaged",
-                            "Stored data is damaged. Have the stores read and mend themselves:",
+                            "Stored data is damaged. Verify and repair the stores:",
                             "holdfast verify"),
                     new Hint(
                             "catalog|storage|ack policy",
-                            "A part of the cluster did not do its share. See how it stands:",
+                            "A cluster component failed. Check its status:",
                             "holdfast status"));
 
     /** What to do about the failures whose message matches {@code about}. */
@@ -197,14 +197,14 @@ public record JobPage(
     /** Why its log has no line: an agent writes none of what goes well. */
     public String silence() {
         if (JobLabels.runs(job())) {
-            return "Nothing to report so far. Warnings, errors and files that are left out would stand here.";
+            return "Nothing to report so far. Warnings, errors and skipped files appear here.";
         }
         if (job().warnings() > 0) {
-            return "No line of it is known here: the node that followed it keeps them.";
+            return "The log is not available here: it is kept by the node that ran the job.";
         }
         return message().isEmpty()
-                ? "It ended without a warning or an error. Files that go well are counted above, and not listed."
-                : "This node knows no more of it than stands above.";
+                ? "It ended without a warning or an error. Successful files are counted above, and not listed."
+                : "This node has no further details.";
     }
 
     /** The end of a log, as much as a page has room for. */

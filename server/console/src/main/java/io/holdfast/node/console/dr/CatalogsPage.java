@@ -26,7 +26,7 @@ public record CatalogsPage(List<CatalogState> catalogs, List<Need> needs) {
     /** The state in a sentence. */
     public PageHeadline head() {
         String what =
-                "A catalog lists what was backed up, when, and where it lies. It knows no names of files.";
+                "A catalog lists what was backed up, when, and where it is stored. It holds no file names.";
         if (catalogs.isEmpty()) {
             return new PageHeadline("This node knows of no catalog", what);
         }
@@ -41,7 +41,7 @@ public record CatalogsPage(List<CatalogState> catalogs, List<Need> needs) {
                     "Start the node that serves it. It then fetches what it has missed.");
         }
         if (!needs.isEmpty()) {
-            return new PageHeadline("The catalogs answer, but need somebody", what);
+            return new PageHeadline("The catalogs answer, but need attention", what);
         }
         // Several catalogs of local may have one database at DR.
         Map<String, Long> bySite =

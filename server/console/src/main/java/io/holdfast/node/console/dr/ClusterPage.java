@@ -45,8 +45,8 @@ public record ClusterPage(SiteStatusSummary sites, List<Member> members, List<Ne
                                                     ? "Both nodes answer"
                                                     : "All " + members.size() + " nodes answer")
                                     + (!sites.hasLeader()
-                                            ? ", but nobody gives orders"
-                                            : needs.isEmpty() ? "" : ", but not all is well");
+                                            ? ", but there is no leader"
+                                            : needs.isEmpty() ? "" : ", but there are problems");
                     case 1 -> "Node " + silent.getFirst() + " does not answer";
                     default -> silent.size() + " of " + members.size() + " nodes do not answer";
                 };

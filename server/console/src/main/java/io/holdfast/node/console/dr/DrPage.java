@@ -43,20 +43,20 @@ public record DrPage(
         String other = SiteStatusSummary.title(sites.passive());
         if (moved().isPresent() && sites.hasLeader()) {
             return new PageHeadline(
-                    sites.atDr() ? "The cluster has moved to DR" : "The cluster is home again",
-                    "The move has lost nothing. "
-                            + SiteStatusSummary.title(sites.active())
-                            + " is active.");
+                    sites.atDr()
+                            ? "The cluster has moved to DR"
+                            : "The cluster is back at the local site",
+                    "No data was lost. " + SiteStatusSummary.title(sites.active()) + " is active.");
         }
         return switch (isMoving() ? Phase.MOVING : sites.phase()) {
             case MOVING ->
                     new PageHeadline(
                             "The active site is being changed …",
-                            "No new job starts meanwhile. It goes on if you leave this page.");
+                            "No new job starts meanwhile. It continues if you leave this page.");
             case ACTIVE_SILENT ->
                     new PageHeadline(
                             "The " + active + " site does not answer",
-                            "It is the active one, and silent for "
+                            "It is the active site and has been unreachable for "
                                     + sites.silence(sites.active())
                                     + ". Start it again; if it is lost, take over.");
             case WAITS ->
@@ -69,12 +69,12 @@ public record DrPage(
                                     + " has not taken over. Start a node there.");
             case NO_LEADER ->
                     new PageHeadline(
-                            "No node at " + active + " gives orders",
-                            "After a start or a move that takes seconds. If it lasts, start the nodes that do not answer.");
+                            "There is no leader at " + active,
+                            "After a start or a switchover that takes seconds. If it lasts, start the nodes that do not answer.");
             case ONE_SITE ->
                     new PageHeadline(
-                            "This cluster has one site, and is lost with it",
-                            "Add a DR site: it receives all that was backed up so far, while backups go on.");
+                            "This cluster has one site: losing it loses all backups",
+                            "Add a DR site: it receives all that was backed up so far, while backups continue.");
             case ALONE ->
                     sites.atDr()
                             ? new PageHeadline(
@@ -82,23 +82,24 @@ public record DrPage(
                                     "Local does not answer. What is backed up now is only at DR.")
                             : new PageHeadline(
                                     "The DR site does not answer",
-                                    "Take nothing over: local goes on. What is backed up now is only at local, until DR is started again.");
+                                    "No failover is needed: local keeps running. What is backed up now is only at local, until DR is started again.");
             case RETURNING ->
                     new PageHeadline(
                             other
                                     + (sites.view().change() == null || sites.tookOver()
                                             ? " is back, and is being merged"
                                             : " joins as the standby"),
-                            "It can give no orders. The backups that only it had come over by themselves.");
+                            "It runs no jobs. Backups that only it had are replicated automatically.");
             case UNSIGNED ->
                     new PageHeadline(
-                            other + " is back, with changes to look at",
+                            other + " is back, with changes to review",
                             "They never reached "
                                     + active
                                     + ". Apply those that you want, then sign the report.");
             case CATCHING_UP ->
                     new PageHeadline(
-                            other + " is catching up", "By itself. Only what is missing moves.");
+                            other + " is catching up",
+                            "This is automatic. Only missing data is transferred.");
             case LEVEL -> sites.atDr() ? readyForHome() : ready();
         };
     }
@@ -113,18 +114,19 @@ public record DrPage(
                                 : "Not at both sites yet: "
                                         + PageFormat.count(sites.view().backupsAtRisk(), "backup")
                                         + ".")
-                        + " Going home loses nothing.");
+                        + " Failback loses no data.");
     }
 
     private PageHeadline ready() {
         if (outlook.known().isEmpty()) {
             return new PageHeadline(
-                    "The DR site is in sync", "It acknowledges each change of the record.");
+                    "The DR site is in sync", "It acknowledges each change of the cluster state.");
         }
         Optional<ChecklistItem> bad =
                 ahead.stream().filter(c -> c.tone().equals("bad")).findFirst();
         if (bad.isPresent()) {
-            return new PageHeadline("Not ready to go on at the DR site", bad.get().text() + ".");
+            return new PageHeadline(
+                    "Not ready to fail over to the DR site", bad.get().text() + ".");
         }
         OutlookView known = outlook.known().orElseThrow();
         if (!known.rehearsals().isEmpty()
@@ -134,14 +136,14 @@ public record DrPage(
                     known.rehearsals().getFirst().finding());
         }
         return new PageHeadline(
-                "Ready to go on at the DR site"
+                "Ready to fail over to the DR site"
                         + (known.criticalWaiting().isEmpty()
                                 ? ""
-                                : ", but for "
+                                : ", except for "
                                         + PageFormat.count(
                                                 known.criticalWaiting().size(), "critical client")),
                 known.atRisk().isEmpty()
-                        ? "Both sites have the same record and backups. A loss of local would cost none of them."
+                        ? "Both sites have the same configuration and backups. A loss of local would cost none of them."
                         : "A loss of local now would cost "
                                 + PageFormat.count(known.atRisk().size(), "job")
                                 + ", running or not at DR.");
@@ -190,7 +192,7 @@ public record DrPage(
                                 ? ""
                                 : PageFormat.exact(change.at())
                                         + (change.kind().equals("AUTOMATIC")
-                                                ? ", by itself"
+                                                ? ", automatically"
                                                 : ", by " + change.who())));
         way.add(
                 new ChecklistItem(
@@ -199,7 +201,7 @@ public record DrPage(
                         "",
                         back
                                 ? ""
-                                : "Switch their machines on, as they are. They learn that DR is active, and give no orders: you need not keep them apart."));
+                                : "Switch their machines on, as they are. They learn that DR is active, and stay passive: there is no need to isolate them."));
         way.add(
                 new ChecklistItem(
                         level ? "good" : back ? "now" : "wait",
@@ -211,11 +213,11 @@ public record DrPage(
                                                 + " of "
                                                 + Sizes.of(r.bytesMissing()))
                                 .orElse(""),
-                        level ? "" : "By itself. Only what is missing moves."));
+                        level ? "" : "This is automatic. Only missing data is transferred."));
         if (sites.view().needsSignature()) {
             way.add(
                     new ChecklistItem(
-                            "now", "Look at the changes of local, and sign", "", "", "#report"));
+                            "now", "Review the changes of local, and sign", "", "", "#report"));
         }
         way.add(
                 new ChecklistItem(
@@ -241,7 +243,7 @@ public record DrPage(
             case "MERGED" -> new ChecklistItem("good", "merged", "", "");
             case "ABORTED", "OPEN" -> new ChecklistItem("", "unfinished: run it again", "", "");
             case "LOST" -> new ChecklistItem("bad", "differs between the sites", "", "");
-            case "UNSEEN" -> new ChecklistItem("warn", "on its way", "", "");
+            case "UNSEEN" -> new ChecklistItem("warn", "being replicated", "", "");
             default -> new ChecklistItem("warn", "only at the lost site", "", "");
         };
     }

@@ -132,7 +132,7 @@ class DrPages {
                         .result();
         return visit.done(
                 "/dr#report",
-                "The change of " + made.type() + " " + made.resource() + " is made here, too");
+                "The change of " + made.type() + " " + made.resource() + " is applied");
     }
 
     @Post("/dr/sign")

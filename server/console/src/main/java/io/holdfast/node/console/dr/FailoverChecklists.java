@@ -42,7 +42,7 @@ public final class FailoverChecklists {
                         .map(n ->
                                 new ChecklistItem(
                                         "bad",
-                                        "The store at " + to + " is not whole",
+                                        "The store at " + to + " is damaged",
                                         "",
                                         n.what(),
                                         "/storage"))
@@ -66,7 +66,7 @@ public final class FailoverChecklists {
             checks.add(
                     new ChecklistItem(
                             "good",
-                            "Backups go on at " + to,
+                            "Backups continue at " + to,
                             PageFormat.count(outlook.goOn(), "client"),
                             "",
                             "/clients"));
@@ -84,7 +84,7 @@ public final class FailoverChecklists {
             checks.add(
                     new ChecklistItem(
                             "wait",
-                            "Backups wait for local",
+                            "Not backed up until the local site is back",
                             PageFormat.count(outlook.othersWaiting(), "client"),
                             "",
                             "/clients"));
@@ -102,7 +102,7 @@ public final class FailoverChecklists {
         if (!unmapped.isEmpty()) {
             return new ChecklistItem(
                     "bad",
-                    "The Replication table has no address at " + to + " for everything",
+                    "The Replication table lacks some addresses at " + to,
                     PageFormat.count(unmapped.size()) + " missing",
                     some(unmapped.stream().map(IdentifierView::logical).toList()),
                     "/replication");
@@ -140,14 +140,14 @@ public final class FailoverChecklists {
             String after =
                     sites.active().heard() && sites.inSync()
                             ? "after " + PageFormat.exact(since)
-                            : "since both sites were last level";
+                            : "since both sites were last in sync";
             return new ChecklistItem(
                     "warn",
                     "May be lost: what " + SiteStatusSummary.name(sites.active()) + " did " + after,
                     count,
                     (atRisk.isEmpty()
                                     ? "No backup is known to be missing."
-                                    : "Not whole here: " + whose + ".")
+                                    : "Incomplete here: " + whose + ".")
                             + " What is lost comes back with that site, if its disks survive.");
         }
         if (sites.linked() && sites.inSync()) {
@@ -196,26 +196,26 @@ public final class FailoverChecklists {
                                                         ""))
                                         .orElse(
                                                 new ChecklistItem(
-                                                        "now", "The node is at work", "", ""))))
+                                                        "now", "The node is working", "", ""))))
                 .toList();
     }
 
     private static ChecklistItem step(StepView step) {
         String text =
                 switch (step.name()) {
-                    case "pre-flight" -> "Look for the other site once more";
-                    case "seal" -> "Close the old epoch";
-                    case "promises" -> "Get the promises of the nodes";
-                    case "lease" -> "Let the old leader's time run out";
+                    case "pre-flight" -> "Check the other site again";
+                    case "seal" -> "Fence the old active site";
+                    case "promises" -> "Collect the nodes' votes";
+                    case "lease" -> "Wait for the old leader's lease to expire";
                     case "read tails" -> "Read what has reached this site";
-                    case "open lineage" -> "Open the record for writing";
+                    case "open lineage" -> "Open the cluster state for writing";
                     case "epoch change" -> "Change the active site";
                     case "rewrite map" -> "Use the addresses of this site";
                     case "drain" -> "Let running jobs end: " + step.detail();
                     case "checkpoint" -> "Interrupt the rest: " + step.detail();
                     case "barrier" -> "Wait until the other site has everything";
-                    case "activate" -> "See it take up its work";
-                    case "abort" -> "Take the move back";
+                    case "activate" -> "Wait until it is active";
+                    case "abort" -> "Roll back the switchover";
                     default -> step.name();
                 };
         return new ChecklistItem("good", text, millis(step.millis()), "");

@@ -62,7 +62,7 @@ public record StoragePage(
     public PageHeadline head() {
         if (stores.isEmpty()) {
             return new PageHeadline(
-                    "This node knows of no store", "A device says where backups go.");
+                    "This node knows of no store", "Add a device (a backup target) first.");
         }
         List<String> silent = stores.stream().filter(s -> !s.reachable()).map(Store::site).toList();
         if (!silent.isEmpty()) {
@@ -77,18 +77,18 @@ public record StoragePage(
                 stores.stream().min(Comparator.comparingLong(Store::freeBytes)).orElseThrow();
         String room =
                 Sizes.of(tightest.packBytes())
-                        + " stored, with room for "
+                        + " stored, "
                         + Sizes.of(tightest.freeBytes())
-                        + " more";
+                        + " free";
         if (!needs.isEmpty()) {
             return new PageHeadline(
-                    has("damage") ? "A store is damaged" : "The stores need somebody",
+                    has("damage") ? "A store is damaged" : "The stores need attention",
                     "At " + tightest.site() + ": " + room + ".");
         }
         return new PageHeadline(
                 room,
-                (stores.size() > 1 ? "That is the store with the least room. " : "")
-                        + "Each store reads itself through once a month; none has told of damage.");
+                (stores.size() > 1 ? "That is the store with the least free space. " : "")
+                        + "Verified monthly. No errors found.");
     }
 
     /** Whether something of this kind needs somebody. */
@@ -173,13 +173,15 @@ public record StoragePage(
                 lines.add(
                         new ChecklistItem(
                                 "wait",
-                                name + " has found what nobody needs",
+                                name + " has marked unused data",
                                 figure,
-                                "It goes when it has been found twice, "
+                                "It is deleted once marked twice, "
                                         + PageFormat.span((double) store.graceSeconds())
                                         + " apart."));
             } else {
-                lines.add(new ChecklistItem("good", name + " has nothing marked to go", "", ""));
+                lines.add(
+                        new ChecklistItem(
+                                "good", name + " has nothing marked for deletion", "", ""));
             }
         }
         return lines;

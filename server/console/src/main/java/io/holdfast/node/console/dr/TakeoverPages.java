@@ -66,16 +66,16 @@ class TakeoverPages {
                     new ChecklistItem(
                             "good",
                             SiteStatusSummary.title(sites.here())
-                                    + " goes on alone, with all that it has",
+                                    + " continues alone with the data it has",
                             "",
                             ""),
                     new ChecklistItem(
                             "warn",
                             "If "
                                     + SiteStatusSummary.name(sites.there())
-                                    + " is active meanwhile, both go on",
+                                    + " is active meanwhile, both sites will be active",
                             "",
-                            "When they meet again, one of them is fenced, and its backups are merged."));
+                            "When they reconnect, one of them is fenced, and its backups are merged."));
         }
         return DrPages.ahead(visit, DrPages.outlook(visit));
     }

@@ -67,7 +67,7 @@ public record OverviewPage(
             return "The storage at " + silent.get().site() + " does not answer";
         }
         if (history.isEmpty()) {
-            return "Node " + status.node() + " cannot say how the clients stand";
+            return "Node " + status.node() + " cannot report the clients' status";
         }
         long all = count(_ -> true);
         long well = count(c -> c.newest() != null && (c.atBoth() || isAlone()));
@@ -86,7 +86,7 @@ public record OverviewPage(
                 + (isAlone()
                         ? well == 0
                                 ? " has a backup yet"
-                                : " can be restored, as long as this one site stands"
+                                : " can be restored, from this one site only"
                         : well == all
                                 ? " can be restored at both sites"
                                 : (well <= 1 ? " has its" : " have their")
@@ -96,7 +96,7 @@ public record OverviewPage(
 
     private String needing() {
         return PageFormat.count(status.needs().size(), "thing")
-                + (status.needs().size() == 1 ? " needs you" : " need you");
+                + (status.needs().size() == 1 ? " needs attention" : " need attention");
     }
 
     /** What stands below the title. */
@@ -122,8 +122,8 @@ public record OverviewPage(
                     + " no backup to restore from.";
         }
         return isAlone()
-                ? "Add a DR site, and the backups outlive this one."
-                : "Nothing needs you.";
+                ? "Add a DR site so that backups survive the loss of this one."
+                : "Nothing needs attention.";
     }
 
     /** Up to four. */
@@ -180,7 +180,7 @@ public record OverviewPage(
                     "Unknown",
                     "",
                     "warn",
-                    "nothing has come for " + PageFormat.span(Math.ceil(status.rpoSeconds())));
+                    "no contact for " + PageFormat.span(Math.ceil(status.rpoSeconds())));
         }
         boolean linked = answers("local") && answers("dr");
         boolean sync = linked && status.replication().equals("SYNC");
@@ -196,8 +196,8 @@ public record OverviewPage(
                         : sync
                                 ? "the sites are in sync"
                                 : linked
-                                        ? "the other site catches up"
-                                        : "the other site is silent");
+                                        ? "the other site is catching up"
+                                        : "the other site is unreachable");
     }
 
     private Figure rehearsed() {
@@ -217,7 +217,7 @@ public record OverviewPage(
                             "Not shown",
                             "",
                             "soft",
-                            "rehearsals are for who sees all clients");
+                            "rehearsals require access to all clients");
         }
         List<OutlookView.Rehearsal> all = rehearsals.get();
         if (all.isEmpty()) {

@@ -59,7 +59,7 @@ record BackupBrowser(ConsoleRequest visit, RestorableClients clients, GrantCache
                                 "No catalog that answers lists a backup of "
                                         + client
                                         + (day.isEmpty() ? "." : " until " + day + "."),
-                                "Its page under Clients says how its backups stand."));
+                                "See its page under Clients for its backup status."));
     }
 
     private static long endOf(String day) {
@@ -113,7 +113,7 @@ record BackupBrowser(ConsoleRequest visit, RestorableClients clients, GrantCache
         if (!ClientResource.isIn(path, piece.root())) {
             throw new ApiException(
                     ApiException.Kind.NOT_FOUND,
-                    "This backup is of " + piece.root() + " alone.",
+                    "This backup contains only " + piece.root() + ".",
                     "Choose another backup.");
         }
         Requests.Listing listing =

@@ -71,7 +71,7 @@ public record BrowseStep(
     /** What the list of versions lacks, in sentences. */
     public List<String> unknown() {
         if (history == null) {
-            return List.of("Versions are unknown: the client's own agent tells them");
+            return List.of("Versions are unknown: only the client's own agent can list them");
         }
         return Stream.concat(
                         history.gaps().stream().map(FoundView.Gap::message),

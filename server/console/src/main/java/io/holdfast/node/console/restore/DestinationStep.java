@@ -50,7 +50,7 @@ public record DestinationStep(
             default ->
                     throw new ApiException(
                             ApiException.Kind.USAGE,
-                            "The form does not say where to.",
+                            "No restore target was chosen.",
                             "Choose a place, or name the other client.");
         };
     }

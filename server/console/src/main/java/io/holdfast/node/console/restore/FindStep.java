@@ -31,7 +31,7 @@ public record FindStep(
         if (found == null) {
             return clients.all().isEmpty()
                     ? "There is nothing to restore yet"
-                    : "What do you want back?";
+                    : "What do you want to restore?";
         }
         if (found.hits().isEmpty()) {
             return "Nothing called "

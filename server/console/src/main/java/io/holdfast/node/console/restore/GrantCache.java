@@ -63,7 +63,7 @@ final class GrantCache {
         if (!tries.tryAcquire()) {
             throw new ApiException(
                     ApiException.Kind.UNAVAILABLE,
-                    "This node is trying other passphrases.",
+                    "This node is busy checking other passphrases.",
                     "Type it again in a moment.");
         }
         try {

@@ -159,11 +159,11 @@ class RestorePages {
         if (read == null || job.identifiers().isEmpty() || !job.kind().equals("restore")) {
             throw new ApiException(
                     ApiException.Kind.NOT_FOUND,
-                    "Job " + id + " is no restore of a client of yours.",
+                    "Job " + id + " is not a restore of one of your clients.",
                     "See it under Jobs.");
         }
         PieceView piece =
-                visit.recent("piece " + read, Duration.ofHours(1), api -> api.piece(read)).value();
+                visit.recent("backup " + read, Duration.ofHours(1), api -> api.piece(read)).value();
         boolean needsPassphrase =
                 !piece.client().equals(job.client()) && !grants.has(visit, piece, job.clientName());
         return new RestoreJobStep(

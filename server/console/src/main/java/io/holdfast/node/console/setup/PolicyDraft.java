@@ -112,7 +112,7 @@ public record PolicyDraft(
                                 "",
                                 -1,
                                 List.of(
-                                        "It is not known how many points would expire. "
+                                        "It is not known how many backups would expire. "
                                                 + e.getMessage()));
             }
         }
@@ -122,8 +122,8 @@ public record PolicyDraft(
             List<String> says = new ArrayList<>();
             says.add(
                     expiring == 0
-                            ? "Of the points that there are, none expires within two weeks by saving this."
-                            : PageFormat.count(expiring, "point")
+                            ? "Saving this expires no existing backup within two weeks."
+                            : PageFormat.count(expiring, "backup")
                                     + " of "
                                     + PageFormat.count(forecast.ending().size(), "client")
                                     + " would expire within two weeks if you save this.");
@@ -169,7 +169,7 @@ public record PolicyDraft(
     /** What the button says. */
     public String button() {
         if (expiring > 0) {
-            return "Save, and let " + PageFormat.count(expiring, "point") + " expire…";
+            return "Save, and let " + PageFormat.count(expiring, "backup") + " expire…";
         }
         return clients == 0 ? "Save" : "Save for " + PageFormat.count(clients, "client");
     }

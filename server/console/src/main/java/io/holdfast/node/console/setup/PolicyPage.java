@@ -90,7 +90,7 @@ public record PolicyPage(
         }
         String back = PageLinks.to("/policies", "policy", draft.name());
         if (draft.changes().isEmpty()) {
-            return visit.done(back, "It is so already");
+            return visit.done(back, "Nothing to change");
         }
         try {
             CommandRun run = commands.run(visit, draft.command(), "", false);

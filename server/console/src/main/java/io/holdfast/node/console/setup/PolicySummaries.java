@@ -109,7 +109,7 @@ public record PolicySummaries(List<Policy> policies, List<Group> groups, List<Sc
 
     private static String backsUp(PolicyResource policy, List<String> times) {
         if (times.isEmpty()) {
-            return "no group has it";
+            return "no group uses it";
         }
         return policy.rpo()
                 .map(rpo -> "at least every " + span(rpo))

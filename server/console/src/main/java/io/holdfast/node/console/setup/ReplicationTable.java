@@ -195,8 +195,8 @@ public record ReplicationTable(
         }
         long addresses = gaps.stream().map(Gap::address).distinct().count();
         return addresses == 1
-                ? "Nothing at DR stands for " + gaps.getFirst().address()
-                : "Nothing at DR stands for " + addresses + " addresses in use";
+                ? "No DR address for " + gaps.getFirst().address()
+                : "No DR address for " + addresses + " addresses in use";
     }
 
     /** Rewrites what was typed; the first example where that is empty. */
@@ -212,9 +212,9 @@ public record ReplicationTable(
                         new Tried(
                                 text,
                                 List.of(),
-                                "Refused: no row and no client's DR address stands for "
+                                "Refused: neither a row nor a client's DR address maps "
                                         + address
-                                        + ". Nothing would be dialled.");
+                                        + ". No connection would be made.");
             };
         } catch (FormatException e) {
             return new Tried(

@@ -55,8 +55,7 @@ public record SetupChecklist(List<Step> steps) {
     static SetupChecklist of(ConsoleRequest visit) {
         if (!visit.rights().may(Permission.VIEW)) {
             throw ApiException.forbidden(
-                    "The first steps are about the whole cluster, and your rights are for a part of it.",
-                    "See Clients.");
+                    "The first steps require access to the whole cluster.", "See Clients.");
         }
         List<ResourceView> clients = CommandForm.resources(visit, "client");
         List<ResourceView> rehearsals = CommandForm.resources(visit, "rehearsal");
@@ -113,9 +112,9 @@ public record SetupChecklist(List<Step> steps) {
                                         ? "Joined on "
                                                 + PageFormat.count(facts.joined().size())
                                                 + ofAll
-                                        : "You get one line to paste on that machine.",
+                                        : "You get one command to paste on that machine.",
                                 added ? "client add" : "",
-                                "Go on with " + first,
+                                "Continue with " + first,
                                 page),
                         new Step(
                                 "First backup",
@@ -123,15 +122,15 @@ public record SetupChecklist(List<Step> steps) {
                                 backedUp,
                                 backedUp
                                         ? "Made for " + PageFormat.count(facts.backedUp()) + ofAll
-                                        : "Once the agent has joined. From then on its schedule sees to it.",
+                                        : "Once the agent has joined. After that, backups follow its schedule.",
                                 joined ? "backup" : "",
-                                "Go on with " + first,
+                                "Continue with " + first,
                                 page),
                         site,
                         rehearsal(facts.verdict(), site.done() && backedUp),
                         new Step(
-                                "Be told when something is wrong",
-                                "Nobody is told of trouble yet",
+                                "Get notified of problems",
+                                "No alerts are set up yet",
                                 facts.alerts() > 0,
                                 facts.alerts() > 0
                                         ? PageFormat.count(facts.alerts(), "alert") + " set up."
@@ -164,9 +163,9 @@ public record SetupChecklist(List<Step> steps) {
                                 m.node()
                                         + " does not answer at "
                                         + m.address()
-                                        + ". If it is new, paste its line there and start it; this page notices it by itself.",
+                                        + ". If it is new, paste its join command there and start it; this page notices it automatically.",
                                 "node enrol",
-                                "Make a new line",
+                                "New join command",
                                 PageLinks.to("/do/node/enrol", "0", m.node(), "back", "/start")))
                 .orElse(new Step(name, "", true, "Every node there answers.", "", "", ""));
     }
@@ -175,7 +174,7 @@ public record SetupChecklist(List<Step> steps) {
         String says =
                 switch (verdict) {
                     case "" ->
-                            "In a sandbox, while everything runs. Then you know how long it takes.";
+                            "Runs in a sandbox beside production, and measures how long a failover takes.";
                     case "PASSED" -> "The last one has passed.";
                     case "GAPS" -> "The last one has passed, with gaps: see Disaster recovery.";
                     default -> "The last one has failed: see Disaster recovery.";

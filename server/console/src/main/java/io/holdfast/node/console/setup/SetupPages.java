@@ -53,8 +53,7 @@ class SetupPages {
     HttpResponse<?> replication(ConsoleRequest visit) {
         if (!visit.rights().may(Permission.VIEW)) {
             throw ApiException.forbidden(
-                    "The Replication table is about the whole cluster, and your rights are for a part of it.",
-                    "See Clients.");
+                    "The Replication table requires access to the whole cluster.", "See Clients.");
         }
         return visit.page(
                 "setup/replication",

@@ -168,7 +168,7 @@ class CommandPagesTest {
     void outputIsDownloadedByItsOwnerAlone() throws Exception {
         String download =
                 "/do/export?download=result&" + post(ADMIN, "/do/export", "").uri().getQuery();
-        assertThat(get(ADMIN, download).body()).startsWith("# The resource DB of cluster acme");
+        assertThat(get(ADMIN, download).body()).startsWith("# The configuration of cluster acme");
         assertThat(get("viewer", download).statusCode()).isEqualTo(404);
     }
 

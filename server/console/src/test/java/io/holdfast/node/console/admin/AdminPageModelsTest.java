@@ -41,7 +41,7 @@ class AdminPageModelsTest {
                                         silent,
                                         new AuditApi.AuditProof(
                                                 "l1", true, 1, "", List.of("changed")))))
-                .endsWith("not whole");
+                .endsWith("not intact");
 
         var good = new CertificateView("node/l1", "l1", "l1", Moment.of(1), false, null, null);
         var unseen = new CertificateView("node/d1", "d1", "d1", null, false, "silent", null);
@@ -49,7 +49,7 @@ class AdminPageModelsTest {
                 new CertificateView(
                         "operator/ada", "ada", "record", Moment.of(2), true, null, null);
         assertThat(KeysPage.of(List.of(good, unseen), _ -> List.of()).title())
-                .endsWith("1 could not be seen");
+                .endsWith("1 could not be checked");
         KeysPage all = KeysPage.of(List.of(good, unseen, ending), _ -> List.of());
         assertThat(all.title()).isEqualTo("1 certificate must be renewed");
         assertThat(all.certificates()).containsExactly(ending, unseen, good);
@@ -58,9 +58,9 @@ class AdminPageModelsTest {
     @Test
     void alertsSayWhenNobodyIsToldAndWhichOneFails() {
         assertThat(AlertsPage.of(List.of(), Optional.of(List.of())).title())
-                .endsWith("nobody would be told");
+                .endsWith("nobody would be notified");
         assertThat(AlertsPage.of(List.of(), Optional.empty()).title())
-                .isEqualTo("Nothing needs anybody");
+                .isEqualTo("Nothing needs attention");
         AlertsPage page =
                 AlertsPage.of(
                         List.of(new Need("alert-fails", "alert ops2 at node l1", "no secret", "")),
@@ -87,9 +87,9 @@ class AdminPageModelsTest {
     @Test
     void settingsSayWhatTheLossOfASiteMeans() {
         assertThat(SettingsPage.title("NONE", false, "off")).contains("one site");
-        assertThat(SettingsPage.title("SYNC", true, "off")).contains("refused", "needs a person");
+        assertThat(SettingsPage.title("SYNC", true, "off")).contains("refused", "is manual");
         assertThat(SettingsPage.title("SYNC", false, "protected-backups"))
-                .contains("goes on", "loses no backup");
+                .contains("continues", "loses no backup");
     }
 
     @Test

@@ -32,14 +32,14 @@ class DisasterPagesTest {
             delimiter = '|',
             textBlock =
                     """
-                    local | local | ACTIVE*               | STANDBY       | active, in sync: good            | Ready to go on at the DR site
-                    local | local | AWAIT_CONFIRM ACTIVE* | STANDBY       | active, in sync: good            | Ready to go on at the DR site
-                    local | local | ACTIVE*               | STANDBY - -   | active, in sync: good            | Not ready to go on at the DR site
+                    local | local | ACTIVE*               | STANDBY       | active, in sync: good            | Ready to fail over to the DR site
+                    local | local | AWAIT_CONFIRM ACTIVE* | STANDBY       | active, in sync: good            | Ready to fail over to the DR site
+                    local | local | ACTIVE*               | STANDBY - -   | active, in sync: good            | Not ready to fail over to the DR site
                     local | local | ACTIVE*               | -             | active, silent: warn             | The DR site does not answer
                     local | local | ACTIVE*               | BOOT          | active, starting: warn           | DR is catching up
                     local | local | AWAIT_CONFIRM         | -             | waiting, silent: bad             | Local waits to hear from DR
                     local | local | DRAINING*             | STANDBY       | handing over, in sync: live      | The active site is being changed
-                    dr    | local | ACTIVE - -            | STANDBY       | without a leader, standing by: bad | No node at local gives orders
+                    dr    | local | ACTIVE - -            | STANDBY       | without a leader, standing by: bad | There is no leader at local
                     dr    | local | -                     | STANDBY       | silent, standing by: bad         | The local site does not answer
                     dr    | dr    | PROMOTING             | -             | taking over, lost: live          | The active site is being changed
                     dr    | dr    | ACTIVE*               | -             | active, lost: warn               | Running from the DR site since

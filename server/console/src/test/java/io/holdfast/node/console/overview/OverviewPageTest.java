@@ -27,15 +27,15 @@ class OverviewPageTest {
             textBlock =
                     """
                     local | SYNC  | local dr store | bbr | 0 | All 2 clients can be restored at both sites
-                    local | SYNC  | local dr store | bb  | 1 | All 2 clients can be restored at both sites, but 1 thing needs you
+                    local | SYNC  | local dr store | bb  | 1 | All 2 clients can be restored at both sites, but 1 thing needs attention
                     local | SYNC  | local dr store | bln | 0 | 1 of 3 clients has its newest backup at both sites
                     local | SYNC  | local dr       | bb  | 0 | The storage at dr does not answer
                     local | SYNC  | local          | bb  | 0 | The DR site does not answer: new backups are at one site only
                     local | SYNC  | dr store       | bb  | 0 | The active site, local, does not answer
                     dr    | ASYNC | dr store       | bb  | 0 | The cluster runs from the DR site
-                    local | NONE  | local store    | l   | 0 | Your client can be restored, as long as this one site stands
+                    local | NONE  | local store    | l   | 0 | Your client can be restored, from this one site only
                     local | NONE  | local store    | n   | 0 | No client has a backup yet
-                    local | SYNC  | local dr store |     | 0 | Node l1 cannot say how the clients stand
+                    local | SYNC  | local dr store |     | 0 | Node l1 cannot report the clients' status
                     """)
     void theTitleSaysNoMoreThanIsKnown(
             String active,

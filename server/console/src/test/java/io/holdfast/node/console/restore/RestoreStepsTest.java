@@ -123,7 +123,7 @@ class RestoreStepsTest {
         assertThat(harmless.title()).isEqualTo("Ready to restore");
         assertThat(harmless.agreed(false).overwrite()).isEqualTo(Overwrite.NEVER);
         assertThat(tried(plan("beside", "/home"), 0, 499).title())
-                .isEqualTo("There may not be enough room");
+                .isEqualTo("There may not be enough free space");
     }
 
     @Test

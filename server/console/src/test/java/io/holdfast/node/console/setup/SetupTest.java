@@ -125,7 +125,7 @@ class SetupTest {
                     throw new ApiException(ApiException.Kind.UNAVAILABLE, "No leader.", "");
                 };
         assertThat(PolicyDraft.of(gold, 1, Map.of("retention", "P1D"), TODAY, silent).says())
-                .containsExactly("It is not known how many points would expire. No leader.");
+                .containsExactly("It is not known how many backups would expire. No leader.");
         assertThat(PolicyDraft.of(gold, 1, Map.of(), TODAY, silent).expiring()).isZero();
         assertThat(PolicyDraft.of(gold, 1, Map.of("retention", "P1"), TODAY, silent).wrong())
                 .startsWith("Expected clauses");
@@ -182,7 +182,7 @@ class SetupTest {
     @Test
     void theTableKnowsWhoUsesARowAndWhatHasNone() {
         ReplicationTable lacking = ReplicationTable.of(this::ofType, new ParsedClientCache());
-        assertThat(lacking.title()).isEqualTo("Nothing at DR stands for 10.0.0.2");
+        assertThat(lacking.title()).isEqualTo("No DR address for 10.0.0.2");
         assertThat(lacking.rows().getFirst().users()).containsExactly("device disk");
         assertThat(lacking.attempt("").says()).startsWith("Refused").contains("10.0.0.2");
 
