@@ -14,12 +14,12 @@
 <section class="block" id="nodes" data-live aria-labelledby="nodes-title">
   <header><h2 id="nodes-title">Nodes</h2><span class="soft">as ${status.node()} sees them</span>@if(visit.rights().may(Permission.VIEW))<a href="/do/upgrade?back=/cluster">Plan an upgrade …</a>@endif</header>
   <table>
-    <thead><tr><th>Node</th><th>Site</th><th>State</th><th class="p2">Last heard</th><th class="p3">Epoch</th><th class="num p3">Log entry</th><th class="p2">Version</th>@if(admin)<th class="num"><span class="sr">Action</span></th>@endif</tr></thead>
+    <thead><tr><th>Node</th><th>Site</th><th>State</th><th class="p2">Last heard</th><th class="p2">Version</th>@if(admin)<th class="num"><span class="sr">Action</span></th>@endif</tr></thead>
     <tbody>@for(var member : model.members())
       <tr><td><b>${member.node()}</b><small class="p2">${member.address()}</small></td><td>${member.site()}</td>
         <td>@template.kit.badge(model.tone(member), model.does(member))</td>
         <td class="p2">@if(member.lastContact() == null)not since ${status.node()} was started@elseif(member.reachable())now@else @template.kit.time(visit, member.lastContact())@endif</td>
-        <td class="p3">${member.epoch()}</td><td class="num p3">${PageFormat.count(member.appliedIndex())}</td><td class="p2">${member.version()}</td>
+        <td class="p2">${member.version()}</td>
         @if(admin)<td class="num">@if(!member.reachable())<a class="btn" href="${PageLinks.to("/do/node/enrol", "0", member.node(), "back", "/cluster")}">Replace ${member.node()} …</a>@endif</td>@endif</tr>
     @endfor</tbody>
   </table>

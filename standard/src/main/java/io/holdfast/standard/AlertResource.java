@@ -176,8 +176,15 @@ public record AlertResource(
                             ? via != Via.MAIL
                             : key.equals("program") && via != Via.PROGRAM;
             if (idle && info.optional(key).isPresent()) {
-                throw info.refuse(
-                        key, "...", 0, "none: an alert via " + word(via) + " has no use for it");
+                throw new FormatException(
+                        "Leave '%s' empty for an alert via %s%s"
+                                .formatted(
+                                        key,
+                                        word(via),
+                                        via == Via.MAIL || via == Via.PROGRAM
+                                                ? ""
+                                                : "; its address goes into the URL (--secret-file)"),
+                        "no '" + key + "'");
             }
         }
         Duration gather =

@@ -41,6 +41,14 @@ public final class FormatException extends IllegalArgumentException {
         this.expected = problems.getFirst().expected();
     }
 
+    /** A value that must be absent; it is not quoted, since it may be a secret. */
+    FormatException(String message, String expected) {
+        super(message);
+        this.text = "";
+        this.position = 0;
+        this.expected = expected;
+    }
+
     private static String abbreviated(String text) {
         return text.length() <= 200 ? text : text.substring(0, 200) + "…";
     }

@@ -1,5 +1,6 @@
 package io.holdfast.chaos.compare;
 
+import io.holdfast.standard.ErrorText;
 import java.io.IOException;
 import java.io.InputStream;
 import java.io.UncheckedIOException;
@@ -157,7 +158,7 @@ public record TreeDigest(SortedMap<String, TreeEntry> entries) {
                     flags = FileFlags.read(bytes);
                 }
             } catch (IOException e) {
-                unread = Optional.of(String.valueOf(e.getMessage()));
+                unread = Optional.of(ErrorText.of(e));
             }
             boolean device =
                     type == TreeEntry.Type.BLOCK_DEVICE || type == TreeEntry.Type.CHARACTER_DEVICE;
@@ -207,7 +208,7 @@ public record TreeDigest(SortedMap<String, TreeEntry> entries) {
                     size += n;
                 }
             } catch (IOException e) {
-                unread = Optional.of(String.valueOf(e.getMessage()));
+                unread = Optional.of(ErrorText.of(e));
             }
             return new TreeEntry(
                     plain.type(),

@@ -196,9 +196,7 @@ final class SiteLossDrill {
                                         && s.stores().stream()
                                                 .allMatch(StatusView.Store::reachable));
         screen.fact(
-                "epoch "
-                        + status.epoch()
-                        + ", replication "
+                "replication "
                         + status.replication()
                         + ", "
                         + UnitFormat.plural(processes.alive().size(), "process")
@@ -643,15 +641,11 @@ final class SiteLossDrill {
                         RETURN_SECONDS,
                         s -> s.role().equals("ACTIVE") && s.site().equals("local"));
         screen.fact(
-                "epoch "
-                        + switchover.previousEpoch()
-                        + " -> "
-                        + switchover.epoch()
-                        + "; resumed: "
+                "resumed: "
                         + String.join(", ", switchover.resumed())
                         + suspended(switchover.suspended()));
         report.event(
-                Poller.sinceNanos(killedNanos), "failback: local active in epoch " + home.epoch());
+                Poller.sinceNanos(killedNanos), "failback: " + home.activeSite() + " is active");
         screen.end();
     }
 

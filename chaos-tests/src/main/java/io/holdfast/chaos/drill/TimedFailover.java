@@ -87,16 +87,15 @@ final class TimedFailover {
         screen.phase("failover");
         commandNanos = System.nanoTime();
         FailoverView failover = holdfast.failover();
-        rto("writable", "DR is active and writable, epoch " + failover.epoch());
+        rto("writable", "DR is active and writable");
         failover.steps()
                 .forEach(s ->
                         screen.fact(
                                 String.format(
                                         Locale.ROOT,
-                                        "%-28s %7s  %s",
-                                        s.name(),
-                                        UnitFormat.seconds(s.millis() / 1000.0),
-                                        s.detail())));
+                                        "%-44s %7s",
+                                        s.title(),
+                                        UnitFormat.seconds(s.millis() / 1000.0))));
         failover.rewritten().forEach(report::rewritten);
         showLedger(failover.lossLedger(), screen, report);
     }
@@ -129,13 +128,7 @@ final class TimedFailover {
             Poller.pause();
         }
         StatusView status = holdfast.status();
-        screen.fact(
-                "epoch "
-                        + status.epoch()
-                        + ", active site "
-                        + status.activeSite()
-                        + ", leader "
-                        + status.leader());
+        screen.fact("active site " + status.activeSite() + ", leader " + status.leader());
         if (!status.activeSite().equals("dr")) {
             throw new DrillFailed("site " + status.activeSite() + " is active, not dr");
         }

@@ -262,7 +262,7 @@ class BadInputIT {
     @Test
     @Order(7)
     void aWriteAtAStandbyIsSentOnToTheLeader() throws Exception {
-        Said said = runWith(contextOf("d1"), "backup", CLIENT);
+        Said said = runWith(contextOf("d1"), "backup", CLIENT, "--verbose");
         assertThat(said.exit()).as(said.err()).isEqualTo(0);
         assertThat(said.out()).contains("COMPLETE").contains("epoch " + EPOCH);
         assertThat(holdfast.pieces()).hasSize(2);
@@ -327,7 +327,7 @@ class BadInputIT {
         processes.kill(List.of("l1"));
 
         // Nobody leads now: a write is certainly not done, and says so.
-        Said said = runWith(contextOf("d1"), "backup", CLIENT);
+        Said said = runWith(contextOf("d1"), "backup", CLIENT, "--verbose");
         assertThat(said.exit()).as(said.err()).isIn(1, 3);
         assertThat(said.err()).containsAnyOf("nothing was done", "Refused at node d1");
 

@@ -67,7 +67,7 @@ class ReturnIT {
             holdfast.addReplication(same, cluster.dr(96));
             cluster.says(0, "client", "revoke", "lap", "--reason", "stolen", "--yes");
             UUID unseen = cluster.backup();
-            assertThat(cluster.says(0, "jobs")).contains("COMPLETE, waiting for dr-data");
+            assertThat(cluster.says(0, "jobs")).contains("COMPLETE, waiting for the other site");
             cluster.processes.kill(List.of("l1", "agent-crit-local"));
             cluster.launch.server("d1");
 

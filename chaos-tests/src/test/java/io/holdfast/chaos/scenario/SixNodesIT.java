@@ -253,7 +253,7 @@ class SixNodesIT {
                                 && views.stream().map(StatusView::lineage).distinct().count() == 1);
         Result again = fixture.holdfast.say("failover", "--yes");
         assertThat(again.exit()).as(again.err()).isEqualTo(3);
-        assertThat(again.err()).contains("This site is ACTIVE already, in epoch");
+        assertThat(again.err()).contains("This site is ACTIVE already");
     }
 
     /** The command is killed as soon as the site has begun to move. */

@@ -14,7 +14,7 @@ abstract class ApiCommand implements Callable<Integer> {
     @Override
     public final Integer call() throws Exception {
         try (ClusterClient cluster = connect()) {
-            return run(cluster, output());
+            return run(cluster, output().withOneSite(cluster::hasOneSite));
         }
     }
 

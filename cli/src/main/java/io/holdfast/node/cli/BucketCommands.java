@@ -10,6 +10,7 @@ import io.holdfast.common.config.ConfigException;
 import io.holdfast.node.config.NodeConfig;
 import io.holdfast.node.config.NodeStoreBinding;
 import io.holdfast.standard.BucketLocation;
+import io.holdfast.standard.ErrorText;
 import io.holdfast.standard.Letters;
 import java.io.IOException;
 import java.nio.file.FileSystemException;
@@ -142,7 +143,7 @@ final class BucketCommands {
                 throw e; // the command has words for these
             } catch (IOException e) {
                 throw new CliException(
-                        ExitCode.FAILED, e.getMessage() + ".", "Fix that, and run this again.");
+                        ExitCode.FAILED, ErrorText.of(e) + ".", "Fix that, and run this again.");
             }
         }
     }

@@ -122,7 +122,18 @@ final class CliFormat {
             for (int i = 0; i < shown.length; i++) {
                 shown[i] = TerminalText.harmless(cells[i]).replace("\n", "\\x0a");
             }
-            rows.add(Arrays.asList(shown));
+            rows.add(new ArrayList<>(Arrays.asList(shown)));
+        }
+
+        /** Removes a column from the filled table, unless {@code --verbose} is given. */
+        Table verboseOnly(String column) {
+            if (!Verbose.isOn()) {
+                int at = header.indexOf(column);
+                header.remove(at);
+                right.remove(at);
+                rows.forEach(row -> row.remove(at));
+            }
+            return this;
         }
 
         boolean isEmpty() {

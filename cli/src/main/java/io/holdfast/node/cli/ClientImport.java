@@ -147,7 +147,7 @@ final class ClientImport {
                                         + done.join().getFirst().until()
                                         + ".\n"
                                 : "Start each agent on its machine: holdfast agent --config FOLDER/agent.json\n");
-        output.note(sums + CommandOutput.line(saved).strip());
+        output.note(sums + output.line(saved).strip());
         if (output.isJson()) {
             output.saved(saved.with(done), "");
         }

@@ -9,6 +9,7 @@ import io.holdfast.node.client.RestClient;
 import io.holdfast.node.config.NodeStartHint;
 import io.holdfast.node.init.OperatorContext;
 import io.holdfast.standard.Epoch;
+import io.holdfast.standard.ErrorText;
 import io.holdfast.standard.FormatException;
 import io.holdfast.standard.Site;
 import io.holdfast.transport.auth.TlsIdentity;
@@ -263,7 +264,7 @@ final class ClusterClient implements AutoCloseable {
                     "The cluster's sites have changed, and "
                             + now.file()
                             + " cannot be written ("
-                            + e.getMessage()
+                            + ErrorText.of(e)
                             + "): with it, a failover may not find site dr.");
         }
     }
@@ -534,5 +535,9 @@ final class ClusterClient implements AutoCloseable {
     @Override
     public void close() {
         pool.shutdownNow();
+    }
+
+    boolean hasOneSite() {
+        return context().nodes().stream().noneMatch(node -> node.site() == Site.DR);
     }
 }

@@ -4,17 +4,25 @@ import io.holdfast.common.TerminalText;
 import io.holdfast.node.api.Saved;
 import io.holdfast.node.client.ApiJson;
 import java.io.PrintWriter;
+import java.util.function.BooleanSupplier;
 
 /** Prints a command's result, as JSON or as text. */
 final class CommandOutput {
     private final PrintWriter out;
     private final PrintWriter err;
     private final boolean json;
+    private BooleanSupplier oneSite = () -> false;
 
     CommandOutput(PrintWriter out, PrintWriter err, boolean json) {
         this.out = out;
         this.err = err;
         this.json = json;
+    }
+
+    /** Sets how to find out, after a write, that the cluster has no second site. */
+    CommandOutput withOneSite(BooleanSupplier oneSite) {
+        this.oneSite = oneSite;
+        return this;
     }
 
     boolean isJson() {
@@ -34,8 +42,10 @@ final class CommandOutput {
     }
 
     /** {@code Saved. PROTECTED}, or {@code Saved. UNPROTECTED: RPO at risk since ..., ...}. */
-    static String line(Saved<?> saved) {
-        return "Saved. " + saved.level() + CliFormat.atRisk(saved.rpoAtRisk()) + "\n";
+    String line(Saved<?> saved) {
+        return saved.rpoAtRisk() != null && oneSite.getAsBoolean()
+                ? "Saved. UNPROTECTED: at this site only, there is no second site yet.\n"
+                : "Saved. " + saved.level() + CliFormat.atRisk(saved.rpoAtRisk()) + "\n";
     }
 
     /** A line for people, on stderr; never part of the result. */

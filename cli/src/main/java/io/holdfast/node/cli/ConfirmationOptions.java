@@ -24,6 +24,10 @@ final class ConfirmationOptions {
         return reason;
     }
 
+    boolean isGiven() {
+        return yes;
+    }
+
     /** Returns when {@code --yes} was given or the cluster's name typed. @throws Problem otherwise */
     void require(String cluster, String what, CommandOutput output) {
         if (yes) {

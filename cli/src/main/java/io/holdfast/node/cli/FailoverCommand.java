@@ -104,9 +104,10 @@ final class FailoverCommand extends ApiCommand {
             output.result(preflight, FailoverPrinter.show(preflight));
             return refused ? ExitCode.REFUSED : ExitCode.DONE;
         }
-        for (String line : FailoverPrinter.show(preflight).split("\n", -1)) {
-            output.note(line);
-        }
+        // Unless somebody decides on the pre-flight, the result would only repeat it.
+        String checked = FailoverPrinter.show(preflight);
+        output.note(
+                refused || force || !confirmation.isGiven() ? checked : checked.split("\n", 2)[0]);
         if (refused) {
             throw new ApiException(
                     ApiException.Kind.REFUSED,
@@ -125,7 +126,7 @@ final class FailoverCommand extends ApiCommand {
         }
         confirmation.require(
                 cluster.context().name(),
-                "Site " + to.word() + " takes over in epoch " + preflight.nextEpoch() + ".",
+                "Site " + to.word() + " becomes the active site.",
                 output);
         UUID operation = JobCommandSupport.newId();
         Requests.Failover request =

@@ -20,7 +20,7 @@ final class FailoverPrinter {
     static String show(PreflightView view) {
         StringBuilder text = new StringBuilder();
         text.append("Pre-flight at ").append(view.node()).append(" (").append(view.site());
-        text.append(", ").append(view.role()).append(" in epoch ").append(view.epoch());
+        text.append(", ").append(view.role()).append(Verbose.only(" in epoch " + view.epoch()));
         text.append("): ").append(view.verdict()).append('\n');
         view.refusals().forEach(r -> text.append("  blocker: ").append(r).append('\n'));
         view.seen().forEach(s -> text.append("  seen:    ").append(s).append('\n'));
@@ -44,8 +44,9 @@ final class FailoverPrinter {
 
     static String show(FailoverView view) {
         StringBuilder text = new StringBuilder();
-        text.append("Failover done: epoch ").append(view.previousEpoch()).append(" is sealed, ");
-        text.append(view.epoch()).append(" is open and writable after ");
+        text.append("Failover done");
+        text.append(Verbose.only(", epoch " + view.previousEpoch() + " -> " + view.epoch()));
+        text.append(": the site is active after ");
         text.append(CliFormat.millis(view.writableMillis())).append('\n');
         steps(text, view.steps());
         rewritten(text, view.rewritten());
@@ -58,7 +59,7 @@ final class FailoverPrinter {
     static String show(SwitchoverView view) {
         StringBuilder text = new StringBuilder();
         text.append("Switchover done: ").append(view.from()).append(" -> ").append(view.to());
-        text.append(", epoch ").append(view.previousEpoch()).append(" -> ").append(view.epoch());
+        text.append(Verbose.only(", epoch " + view.previousEpoch() + " -> " + view.epoch()));
         text.append("; nothing acknowledged was lost\n");
         steps(text, view.steps());
         rewritten(text, view.rewritten());
@@ -77,7 +78,7 @@ final class FailoverPrinter {
     /** Of a site that is lost: never called empty, for it may have done what nobody here has heard of. */
     private static String losses(LossLedgerView view) {
         StringBuilder text = new StringBuilder("Loss ledger");
-        if (view.epoch() != null) {
+        if (view.epoch() != null && Verbose.isOn()) {
             text.append(" of epoch ").append(view.epoch());
         }
         text.append(": ").append(view.entries().size());
@@ -206,7 +207,7 @@ final class FailoverPrinter {
         for (StepView step : steps) {
             table.row("  " + step.name(), CliFormat.millis(step.millis()), step.detail());
         }
-        text.append(table);
+        text.append(Verbose.only(table.toString())); // the steps were shown as progress
     }
 
     private static void rewritten(StringBuilder text, List<IdentifierView> identifiers) {

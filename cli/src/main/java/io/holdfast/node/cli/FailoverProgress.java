@@ -87,7 +87,7 @@ final class FailoverProgress {
             synchronized (FailoverProgress.this) {
                 for (; !closed && told < steps.size(); told++) {
                     StepView step = steps.get(told);
-                    line.note("  " + step.name() + " ... " + CliFormat.millis(step.millis()));
+                    line.note("  " + step.title() + " ... " + CliFormat.millis(step.millis()));
                 }
             }
         }

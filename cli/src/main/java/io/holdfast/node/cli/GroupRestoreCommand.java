@@ -196,7 +196,7 @@ final class GroupRestoreCommand extends ApiCommand {
                         + " asks "
                         + Counts.of(started.result().size(), "device")
                         + ". "
-                        + CommandOutput.line(started).strip());
+                        + output.line(started).strip());
         return GroupRestoresCommand.show(
                 waits ? GroupRestoresCommand.await(cluster, id, output) : started.result(),
                 false,

@@ -1,6 +1,7 @@
 package io.holdfast.node.cli;
 
 import com.fasterxml.jackson.core.JacksonException;
+import com.google.common.base.Throwables;
 import io.holdfast.common.FileAccessCheck;
 import io.holdfast.common.TerminalText;
 import io.holdfast.common.config.ConfigException;
@@ -8,6 +9,7 @@ import io.holdfast.node.api.ApiException;
 import io.holdfast.node.api.ErrorView;
 import io.holdfast.node.api.HealthView;
 import io.holdfast.node.client.ApiJson;
+import io.holdfast.standard.ErrorText;
 import io.holdfast.standard.FormatException;
 import io.holdfast.standard.Release;
 import java.io.IOException;
@@ -31,7 +33,6 @@ import java.util.stream.Stream;
 import javax.net.ssl.KeyManager;
 import javax.net.ssl.SSLContext;
 import javax.net.ssl.TrustManager;
-import org.slf4j.LoggerFactory;
 import picocli.CommandLine;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Model.ArgGroupSpec;
@@ -43,6 +44,7 @@ import picocli.CommandLine.Spec;
 /** The {@code holdfast} command. */
 @Command(
         name = "holdfast",
+        commandListHeading = "",
         description = "A backup cluster that survives the loss of its site.",
         footer = {
             "",
@@ -54,7 +56,7 @@ import picocli.CommandLine.Spec;
             "Example: holdfast status --context /srv/holdfast/operator/context.json"
         })
 public final class HoldfastCommand implements Runnable {
-    /** In the order in which the help lists them. */
+
     private static final List<Class<?>> COMMANDS =
             List.of(
                     InitCommand.class,
@@ -213,7 +215,9 @@ public final class HoldfastCommand implements Runnable {
             PrintWriter err,
             Supplier<Optional<Terminal>> terminal,
             String... args) {
-        return run(line(terminal, args), out, err, args);
+        String[] words =
+                Stream.of(args).filter(a -> !a.equals(Verbose.OPTION)).toArray(String[]::new);
+        return run(line(terminal, words), out, err, args);
     }
 
     /** The same in a tree of commands that the caller has made. */
@@ -223,7 +227,7 @@ public final class HoldfastCommand implements Runnable {
         boolean json = Arrays.asList(args).contains("--json");
         line.setParameterExceptionHandler((e, given) -> usage(mistyped(e, given), out, err, json));
         line.setExecutionExceptionHandler((e, command, parsed) -> failed(e, out, err, json));
-        int code = line.execute(args);
+        int code = Verbose.run(List.of(args).contains(Verbose.OPTION), () -> line.execute(args));
         out.flush();
         err.flush();
         return code;
@@ -257,6 +261,7 @@ public final class HoldfastCommand implements Runnable {
 
         line.setUsageHelpLongOptionsMaxWidth(30);
         line.setHelpFactory(Usage::new);
+        line.getHelpSectionMap().put("commandList", CommandGroups::render);
         prepare(line);
         return line;
     }
@@ -335,7 +340,7 @@ public final class HoldfastCommand implements Runnable {
                 "'" + text + "' is not an id; expected a UUID as shown by 'backups' and 'jobs'");
     }
 
-    /** Gives every command {@code --help} and the same looks. */
+    /** Gives every command {@code --help}, {@code --verbose} and the same layout. */
     private static void prepare(CommandLine line) {
         if (line.getCommandSpec().findOption("--help") == null) {
             line.getCommandSpec()
@@ -343,6 +348,14 @@ public final class HoldfastCommand implements Runnable {
                             CommandLine.Model.OptionSpec.builder("-h", "--help")
                                     .usageHelp(true)
                                     .description("Show this help.")
+                                    .build());
+        }
+        if (line.getCommandSpec().findOption(Verbose.OPTION) == null) {
+            line.getCommandSpec()
+                    .addOption(
+                            OptionSpec.builder(Verbose.OPTION)
+                                    .hidden(line.getParent() != null)
+                                    .description("Show internal details, with any command.")
                                     .build());
         }
         line.getCommandSpec().usageMessage().sortOptions(false).abbreviateSynopsis(true);
@@ -419,6 +432,10 @@ public final class HoldfastCommand implements Runnable {
     }
 
     private static int failed(Exception e, PrintWriter out, PrintWriter err, boolean json) {
+        if (Verbose.isOn()) {
+            err.print(
+                    TerminalText.harmless(Throwables.getStackTraceAsString(e).replace("\t", "  ")));
+        }
         return switch (e) {
             case ApiException api -> {
                 tell(api.view(), out, err, json);
@@ -469,12 +486,18 @@ public final class HoldfastCommand implements Runnable {
                 yield named ? ExitCode.USAGE : ExitCode.FAILED;
             }
             case IOException io when !(io instanceof JacksonException) -> {
-                tell(failedView(String.valueOf(io.getMessage())), out, err, json);
+                tell(failedView(ErrorText.of(io)), out, err, json);
                 yield ExitCode.FAILED;
             }
             default -> {
-                tell(failedView("This is a bug in holdfast: " + e), out, err, json);
-                LoggerFactory.getLogger(HoldfastCommand.class).error("unexpected", e);
+                tell(
+                        failedView(
+                                "This is a bug in holdfast: "
+                                        + ErrorText.of(e)
+                                        + ". For details, add --verbose."),
+                        out,
+                        err,
+                        json);
                 yield ExitCode.FAILED;
             }
         };
@@ -496,7 +519,7 @@ public final class HoldfastCommand implements Runnable {
         if (!view.next().isEmpty()) {
             err.println(TerminalText.harmless(view.next()));
         }
-        if (view.epoch() != null || view.mode() != null) {
+        if (Verbose.isOn() && (view.epoch() != null || view.mode() != null)) {
             err.println(
                     "(the node that answered is "
                             + (view.mode() == null ? "" : view.mode() + " ")

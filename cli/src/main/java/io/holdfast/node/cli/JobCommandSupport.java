@@ -167,9 +167,8 @@ final class JobCommandSupport {
                 progress.show(
                         "backup "
                                 + job.clientName()
-                                + "  complete, waiting for "
-                                + wanted(job, level).word()
-                                + (job.safety().away() ? "  the other site is unreachable" : "")
+                                + "  complete, waiting for the other site"
+                                + (job.safety().away() ? " (unreachable)" : "")
                                 + CliFormat.atRisk(job.safety().rpoAtRisk()));
                 long asked = System.nanoTime();
                 try {
@@ -276,15 +275,18 @@ final class JobCommandSupport {
         line(text, "job", job.id().toString());
         UUID piece = job.piece();
         if (piece != null) {
-            line(text, "piece", piece.toString());
+            line(text, "backup", piece.toString());
         }
         if (job.continues() != null) {
-            line(text, "continues", "with job " + job.continues() + ", which was checkpointed");
+            line(text, "resumes", "job " + job.continues() + ", which was checkpointed");
         }
         if (job.continuedBy() != null) {
-            line(text, "continues", "as job " + job.continuedBy());
+            line(text, "resumed", "as job " + job.continuedBy());
         }
-        line(text, "started", CliFormat.time(job.started()) + "  epoch " + job.epoch());
+        line(
+                text,
+                "started",
+                CliFormat.time(job.started()) + Verbose.only("  epoch " + job.epoch()));
         boolean backup = job.kind().equals("backup");
         line(
                 text,
@@ -339,10 +341,15 @@ final class JobCommandSupport {
                     text,
                     "safety",
                     job.protection()
+                            + (job.protection() == Protection.UNPROTECTED
+                                    ? ": not yet at a second site"
+                                    : "")
                             + (seconds == null ? "" : " after " + CliFormat.seconds(seconds)));
         }
         JobView.Safety safety = job.safety();
-        line(text, "record", safety.level() + CliFormat.atRisk(safety.rpoAtRisk()));
+        if (Verbose.isOn() || safety.waitsFor() != null) {
+            line(text, "metadata", safety.level() + CliFormat.atRisk(safety.rpoAtRisk()));
+        }
         for (JobView.Pair pair : job.identifiers()) {
             identifier(text, "input", pair.input());
             identifier(text, "output", pair.output());
@@ -383,7 +390,7 @@ final class JobCommandSupport {
                 + green(job);
     }
 
-    /** {@code , green at dr-log}, {@code , waiting for dr-data}; nothing for what is no good backup. */
+    /** {@code , green at dr-log}, {@code , waiting for the other site}; nothing for what is no good backup. */
     static String green(JobView job) {
         JobView.Safety safety = job.safety();
         if (!job.kind().equals("backup")) {
@@ -391,7 +398,7 @@ final class JobCommandSupport {
         }
         String waitsFor = safety.waitsFor();
         return waitsFor != null
-                ? ", waiting for " + waitsFor
+                ? ", waiting for the other site" + Verbose.only(" (" + waitsFor + ")")
                 : safety.green() ? ", green (" + safety.reached() + ")" : "";
     }
 

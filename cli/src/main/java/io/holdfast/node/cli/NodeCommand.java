@@ -63,7 +63,7 @@ final class NodeCommand {
                     m.appliedIndex() < 0 ? "-" : Long.toString(m.appliedIndex()),
                     CliFormat.time(m.lastContact()));
         }
-        return nodes;
+        return nodes.verboseOnly("EPOCH").verboseOnly("LOG");
     }
 
     /** Lists nodes. */

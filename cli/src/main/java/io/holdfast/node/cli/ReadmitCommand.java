@@ -97,9 +97,7 @@ final class ReadmitCommand extends ApiCommand {
                 result,
                 "Node "
                         + config.node()
-                        + " is readmitted (epoch "
-                        + done.promise()
-                        + ") and joins "
+                        + " is readmitted and joins "
                         + (done.newMember() ? "as a new member" : "with the log it has")
                         + ".\nSet aside: "
                         + String.join(", ", done.setAside().stream().map(Path::toString).toList())

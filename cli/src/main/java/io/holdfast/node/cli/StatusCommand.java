@@ -7,6 +7,7 @@ import java.util.List;
 import java.util.Locale;
 import java.util.Map;
 import java.util.Objects;
+import java.util.Set;
 import java.util.TreeMap;
 import java.util.stream.Collectors;
 import picocli.CommandLine.Command;
@@ -60,8 +61,16 @@ final class StatusCommand extends ApiCommand {
                             + ", which is active, did not answer just now: try again in ten seconds.\n";
         }
         StringBuilder text = new StringBuilder();
+        // A backup that failed because its agent is down says so already.
+        Set<String> down =
+                s.needs().stream()
+                        .filter(n -> n.what().contains("FAILED, \"The agent did not answer"))
+                        .map(StatusView.Need::subject)
+                        .collect(Collectors.toSet());
         Map<String, List<StatusView.Need>> kinds = new LinkedHashMap<>();
-        s.needs().forEach(n -> kinds.computeIfAbsent(n.kind(), _ -> new ArrayList<>()).add(n));
+        s.needs().stream()
+                .filter(n -> !(n.kind().equals("agent-silent") && down.contains(n.subject())))
+                .forEach(n -> kinds.computeIfAbsent(n.kind(), _ -> new ArrayList<>()).add(n));
         kinds.forEach((kind, needs) -> {
             needs.stream()
                     .limit(MOST)
@@ -88,15 +97,15 @@ final class StatusCommand extends ApiCommand {
         text.append(
                 String.format(
                         Locale.ROOT,
-                        "Cluster %s (%s), mode %s: site %s %s in epoch %s%n",
+                        "Cluster %s%s, mode %s: site %s %s%s%n",
                         s.name(),
-                        s.profile(),
+                        Verbose.only(" (" + s.profile() + ")"),
                         s.mode(),
                         s.activeSite(),
                         has(s, "waits")
                                 ? "waits to be active"
                                 : has(s, "active-silent") ? "was last active" : "is active",
-                        s.epoch()));
+                        Verbose.only(" in epoch " + s.epoch())));
         text.append(
                 String.format(
                         Locale.ROOT,
@@ -113,17 +122,19 @@ final class StatusCommand extends ApiCommand {
                         s.unprotectedPieces(),
                         s.unprotectedPieces() == 1 ? "" : "s"));
         text.append(acknowledgements(s));
-        text.append(
-                String.format(
-                        Locale.ROOT,
-                        "Asked %s (%s, %s); lineage %s, leader %s, log %d applied, %d protected%n",
-                        s.node(),
-                        s.site(),
-                        s.role(),
-                        s.lineage(),
-                        Objects.requireNonNullElse(s.leader(), "unknown"),
-                        s.appliedIndex(),
-                        s.protectedIndex()));
+        if (Verbose.isOn()) {
+            text.append(
+                    String.format(
+                            Locale.ROOT,
+                            "Asked %s (%s, %s); lineage %s, leader %s, log %d applied, %d protected%n",
+                            s.node(),
+                            s.site(),
+                            s.role(),
+                            s.lineage(),
+                            Objects.requireNonNullElse(s.leader(), "unknown"),
+                            s.appliedIndex(),
+                            s.protectedIndex()));
+        }
         if (s.autoFailover() != null) {
             text.append("Automatic failover ").append(AutoFailoverCommand.text(s)).append('\n');
         }

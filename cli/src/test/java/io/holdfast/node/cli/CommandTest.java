@@ -16,6 +16,7 @@ import io.holdfast.node.api.Moment;
 import io.holdfast.node.api.ReconcileView;
 import io.holdfast.node.api.Requests;
 import io.holdfast.node.api.ResourceView;
+import io.holdfast.node.api.Saved;
 import io.holdfast.node.api.StatusView;
 import io.holdfast.node.api.StepView;
 import io.holdfast.node.init.AgentCertIssuer;
@@ -224,7 +225,7 @@ class CommandTest {
         assertThat(r.code()).isEqualTo(ExitCode.UNKNOWN);
         assertThat(r.out())
                 .contains("COMPLETE, 1 warning, waiting for dr-data")
-                .contains("record   UNPROTECTED: RPO at risk since")
+                .contains("metadata UNPROTECTED: RPO at risk since")
                 .contains("12 changes, 3.4 MB");
         LOCAL.asked.clear();
         r = asked("backup", "crit", "--wait-for", "local");
@@ -857,7 +858,7 @@ class CommandTest {
         Result r = typed(right, "failover", "--reason", "fire");
         assertThat(r.code()).as(r.err()).isEqualTo(ExitCode.DONE);
         assertThat(right.prompts).singleElement().asString().contains("cluster's name, acme,");
-        assertThat(r.err()).contains("Site dr takes over in epoch 2.dr.");
+        assertThat(r.err()).contains("Site dr becomes the active site.");
         assertThat(r.out()).contains("2.dr is open and writable after 2.10 s");
         assertThat(DR.asked).contains("failover false operator fire as operator operator");
 
@@ -1182,7 +1183,7 @@ class CommandTest {
         Result r = asked("backup", "crit", "--json");
         assertThat(r.code()).isEqualTo(ExitCode.REFUSED);
         assertThat(r.json().get("epoch").asText()).isEqualTo("3.dr");
-        assertThat(r.err()).contains("m").contains("go on").contains("FENCED in epoch 3.dr");
+        assertThat(r.err()).contains("m").contains("go on").doesNotContain("epoch");
         assertThat(DR.asked).containsOnly("health");
         LOCAL.problem = new ApiException(ApiException.Kind.UNKNOWN, "perhaps", "look");
         assertThat(asked("backup", "crit").code()).isEqualTo(ExitCode.UNKNOWN);
@@ -1776,5 +1777,59 @@ class CommandTest {
             assertThat(part.code()).as(part.err()).isZero();
             assertThat(part.err()).contains("piece " + FakeNodeApi.PIECE);
         }
+    }
+
+    @Test
+    void piecesIsAnotherNameForBackups() {
+        assertThat(asked("backups").out()).startsWith("BACKUP ").isEqualTo(asked("pieces").out());
+    }
+
+    @Test
+    void internalsAreShownOnlyWithVerbose() {
+        String[] internals = {"epoch", "EPOCH", "lineage", "p2-small", " applied"};
+        assertThat(asked("status").out()).contains("is active").doesNotContain(internals);
+        assertThat(asked("status", "--verbose").out()).contains(internals);
+        assertThat(asked("--verbose", "status").out()).contains(internals);
+        assertThat(asked("client", "show", "nobody").err()).doesNotContain("at io.holdfast");
+        assertThat(asked("client", "show", "nobody", "--verbose").err()).contains("at io.holdfast");
+    }
+
+    @Test
+    void statusNamesAClientWithADeadAgentOnce() {
+        LOCAL.needs =
+                List.of(
+                        new StatusView.Need(
+                                "failed-backup",
+                                "client a",
+                                "a FAILED, \"The agent did not answer\"",
+                                "x"),
+                        new StatusView.Need("agent-silent", "client a", "a is down", "x"),
+                        new StatusView.Need(
+                                "failed-backup", "client b", "b FAILED, \"No space\"", "x"),
+                        new StatusView.Need("agent-silent", "client b", "b is down", "x"));
+        try {
+            assertThat(asked("status").out())
+                    .contains("a FAILED", "b FAILED", "b is down")
+                    .doesNotContain("a is down");
+        } finally {
+            LOCAL.needs = List.of();
+        }
+    }
+
+    @Test
+    void aWriteToAClusterOfOneSiteSaysThatThereIsNoSecond() {
+        PrintWriter nowhere = new PrintWriter(new StringWriter());
+        CommandOutput output = new CommandOutput(nowhere, nowhere, false).withOneSite(() -> true);
+        assertThat(
+                        output.line(
+                                new Saved<>(
+                                        Level.UNPROTECTED,
+                                        FakeNodeApi.RISK,
+                                        "1.local",
+                                        FakeNodeApi.JOB,
+                                        1,
+                                        "")))
+                .contains("no second site yet")
+                .doesNotContain("RPO");
     }
 }

@@ -18,7 +18,7 @@ class RehearsalTextTest {
         assertThat(page)
                 .contains(
                         "REHEARSAL GAPS",
-                        "sandbox epoch 2.dr (namespace DRILL)",
+                        "production: untouched",
                         "production stays in 1.local, untouched",
                         "writable                     812 ms",
                         "first restored byte          1.4 s",

@@ -8,6 +8,7 @@ import io.holdfast.node.api.Moment;
 import io.holdfast.replication.state.AuditChain;
 import io.holdfast.standard.AuditEntry;
 import io.holdfast.standard.Deed;
+import io.holdfast.standard.ErrorText;
 import io.holdfast.standard.Letters;
 import io.holdfast.standard.NotedDeed;
 import java.io.IOException;
@@ -155,7 +156,7 @@ final class AuditService implements AuditApi {
                 return lines;
             }
         } catch (IOException e) {
-            flaw = e.toString();
+            flaw = ErrorText.of(e);
         }
         sync.suspect(part);
         throw new ApiException(
@@ -179,7 +180,7 @@ final class AuditService implements AuditApi {
         try {
             chain = sync.file();
         } catch (IOException e) {
-            problems.add("Node " + peers.self() + " cannot write its copy: " + e);
+            problems.add("Node " + peers.self() + " cannot write its copy: " + ErrorText.of(e));
         }
         chain.lacking()
                 .forEach((node, count) ->
@@ -274,7 +275,7 @@ final class AuditService implements AuditApi {
                     "Node "
                             + peers.self()
                             + ", which leads, cannot write its copy of the audit log: "
-                            + e,
+                            + ErrorText.of(e),
                     "See: holdfast status");
         }
         return new AuditSize(peers.state().auditChain().size());

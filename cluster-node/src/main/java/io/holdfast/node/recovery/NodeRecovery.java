@@ -284,9 +284,7 @@ final class NodeRecovery {
         findings.say(
                 "Site "
                         + taker.site().word()
-                        + " has taken over in epoch "
-                        + done.epoch()
-                        + ". What had not reached it: holdfast loss-ledger",
+                        + " has taken over. What had not reached it: holdfast loss-ledger",
                 Map.of());
         for (int i = 0; i < LOOKS; i++) {
             answers = others.ask(answers.stream().map(others::address).toList());

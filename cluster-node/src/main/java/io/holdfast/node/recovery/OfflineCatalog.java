@@ -16,6 +16,7 @@ import io.holdfast.node.stores.CatalogLocation;
 import io.holdfast.node.stores.CatalogRowBuilder;
 import io.holdfast.node.stores.StateBackupFile;
 import io.holdfast.replication.state.ClusterState;
+import io.holdfast.standard.ErrorText;
 import io.holdfast.standard.TextFiles;
 import java.io.IOException;
 import java.net.InetSocketAddress;
@@ -70,7 +71,7 @@ final class OfflineCatalog implements AutoCloseable {
                     "Nothing was done: "
                             + node.listen().at(number)
                             + " is not free here ("
-                            + e.getMessage()
+                            + ErrorText.of(e)
                             + ").",
                     "Stop node " + node.node() + ", and run this on its machine.");
         }

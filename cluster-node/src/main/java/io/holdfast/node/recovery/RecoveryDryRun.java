@@ -24,6 +24,7 @@ import io.holdfast.replication.state.ClusterState;
 import io.holdfast.replication.state.LogTail;
 import io.holdfast.standard.Endpoint;
 import io.holdfast.standard.Epoch;
+import io.holdfast.standard.ErrorText;
 import io.holdfast.standard.FormatException;
 import io.holdfast.standard.Mbr;
 import io.holdfast.standard.NodeAddress;
@@ -252,7 +253,7 @@ final class RecoveryDryRun {
             return true;
         } catch (IOException | FormatException e) {
             findings.problem(
-                    CatalogRebuild.named(sample.row()) + " cannot be read: " + e.getMessage());
+                    CatalogRebuild.named(sample.row()) + " cannot be read: " + ErrorText.of(e));
             return false;
         }
     }

@@ -10,6 +10,7 @@ import io.holdfast.replication.raft.RaftListener;
 import io.holdfast.replication.state.ClusterState;
 import io.holdfast.replication.state.StateChangeEvent;
 import io.holdfast.standard.Endpoint;
+import io.holdfast.standard.ErrorText;
 import io.holdfast.transport.tls.TlsMaterial;
 import io.holdfast.web.model.SiteStatusSummary;
 import io.holdfast.web.page.HttpsCertificate;
@@ -93,7 +94,7 @@ final class NodeConsole implements RaftListener, AutoCloseable {
                                     false,
                                     e instanceof IOException
                                             ? String.valueOf(e.getMessage())
-                                            : e.toString()));
+                                            : ErrorText.of(e)));
             return Optional.empty();
         }
     }

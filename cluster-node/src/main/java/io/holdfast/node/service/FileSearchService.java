@@ -24,6 +24,7 @@ import io.holdfast.node.state.StateQueries.Client;
 import io.holdfast.node.view.ApiViews;
 import io.holdfast.replication.state.JobRecord;
 import io.holdfast.standard.Endpoint;
+import io.holdfast.standard.ErrorText;
 import io.holdfast.standard.Identifier;
 import io.holdfast.standard.Permission;
 import io.holdfast.standard.Rights;
@@ -154,7 +155,7 @@ public final class FileSearchService implements FindApi {
                     Cause.LEFT_OUT,
                     e instanceof ApiException said
                             ? String.valueOf(said.getMessage())
-                            : e.toString());
+                            : ErrorText.of(e));
         } finally {
             calls.release();
         }

@@ -151,8 +151,6 @@ public final class LeaderRouter {
                         + self
                         + ": its site is "
                         + site.role()
-                        + " in epoch "
-                        + site.epoch()
                         + (active ? ", and no leader is known" : ""),
                 active
                         ? "Try again when a leader is elected; see: holdfast status"

@@ -2,6 +2,7 @@ package io.holdfast.chunk;
 
 import com.github.luben.zstd.Zstd;
 import com.github.luben.zstd.ZstdException;
+import io.holdfast.standard.ErrorText;
 import java.io.DataInputStream;
 import java.io.DataOutputStream;
 import java.io.EOFException;
@@ -159,7 +160,8 @@ public final class SealedStream {
                 return (int) Zstd.decompress(plain.array(), nextBlock(Cipher.DECRYPT_MODE, sealed));
             } catch (EOFException | GeneralSecurityException | ZstdException e) {
                 throw new StoreException.Corrupt(
-                        "A sealed stream is cut, damaged, or of another secret: " + e);
+                        "A sealed stream is cut, damaged, or of another secret: "
+                                + ErrorText.of(e));
             }
         }
     }

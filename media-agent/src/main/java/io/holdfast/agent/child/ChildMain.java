@@ -22,6 +22,7 @@ import io.holdfast.chunk.ClientKeys;
 import io.holdfast.chunk.Reference;
 import io.holdfast.chunk.StoreException;
 import io.holdfast.common.LogSanitizer;
+import io.holdfast.standard.ErrorText;
 import io.holdfast.standard.Identifier;
 import io.holdfast.transport.wire.WireCodec;
 import java.io.FileDescriptor;
@@ -170,7 +171,7 @@ public final class ChildMain {
                 yield failure.setMessage(
                         cut(
                                 "The agent failed: "
-                                        + thrown
+                                        + ErrorText.of(thrown)
                                         + "; see its own log, then run the job again"));
             }
         };

@@ -6,6 +6,7 @@ import io.holdfast.agent.piece.PieceReader;
 import io.holdfast.agent.proto.v1.FromChild;
 import io.holdfast.agent.proto.v1.ToChild;
 import io.holdfast.chunk.ChunkId;
+import io.holdfast.standard.ErrorText;
 import io.holdfast.transport.wire.WireCodec;
 import java.io.IOException;
 import java.util.List;
@@ -51,7 +52,7 @@ final class FrameRelay implements AutoCloseable {
             String message = String.valueOf(e.getMessage());
             end = PieceReader.damage(e) == null ? end.setFailure(message) : end.setDamage(message);
         } catch (RuntimeException e) {
-            end.setFailure(e.toString());
+            end.setFailure(ErrorText.of(e));
         }
         try {
             if (windows.remove(read) != null) {

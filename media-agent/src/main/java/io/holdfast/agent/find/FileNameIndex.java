@@ -12,6 +12,7 @@ import io.holdfast.chunk.ChunkId;
 import io.holdfast.chunk.ClientKeys;
 import io.holdfast.chunk.SealedStream;
 import io.holdfast.chunk.StoreException;
+import io.holdfast.standard.ErrorText;
 import io.holdfast.standard.FormatException;
 import io.holdfast.transport.auth.JobTickets;
 import io.holdfast.transport.wire.WireCodec;
@@ -324,9 +325,7 @@ public final class FileNameIndex implements AutoCloseable {
 
     private void fail(Collection<ChunkId> pieces, Exception e) {
         LOG.warn("{} backups are not indexed: {}", pieces.size(), e.toString());
-        Failure failure =
-                new Failure(
-                        Objects.requireNonNullElse(e.getMessage(), e.toString()), clock.instant());
+        Failure failure = new Failure(ErrorText.of(e), clock.instant());
         pieces.forEach(piece -> failures.put(piece, failure));
     }
 

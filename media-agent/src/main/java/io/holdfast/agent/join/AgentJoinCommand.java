@@ -6,6 +6,7 @@ import io.holdfast.chunk.ClientKeys;
 import io.holdfast.common.DurableFile;
 import io.holdfast.common.FileAccessCheck;
 import io.holdfast.standard.Endpoint;
+import io.holdfast.standard.ErrorText;
 import io.holdfast.standard.FormatException;
 import io.holdfast.standard.Json;
 import io.holdfast.standard.JsonView;
@@ -117,7 +118,7 @@ public final class AgentJoinCommand {
             String message =
                     e instanceof AccessDeniedException denied
                             ? FileAccessCheck.explain(denied)
-                            : String.valueOf(e.getMessage());
+                            : ErrorText.of(e);
             err.println(message);
             if (json) {
                 out.println(Json.object().put("message", message).build().pretty());

@@ -4,6 +4,7 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 
 import io.holdfast.agent.packages.PackageManifest;
 import io.holdfast.agent.push.InstalledPackages.Unpacked;
+import io.holdfast.standard.ErrorText;
 import io.holdfast.standard.Release;
 import java.io.BufferedReader;
 import java.io.IOException;
@@ -137,7 +138,7 @@ public final class AgentLauncher {
                     return 0;
                 }
                 log.error("{} has failed: {}", agent.manifest().title(), e.getMessage());
-                installed.fail(agent, String.valueOf(e.getMessage()));
+                installed.fail(agent, ErrorText.of(e));
                 failed.add(agent);
                 return AGAIN;
             }

@@ -11,6 +11,7 @@ import io.holdfast.common.SecurityAlarmLog;
 import io.holdfast.common.SecurityAlarms;
 import io.holdfast.standard.Endpoint;
 import io.holdfast.standard.Epoch;
+import io.holdfast.standard.ErrorText;
 import io.holdfast.standard.Release;
 import io.holdfast.standard.Site;
 import io.holdfast.transport.auth.RequestContextCheck;
@@ -80,7 +81,7 @@ public final class AgentServer implements AgentMain.Program {
             err.println("holdfast agent: " + FileAccessCheck.explain(e));
             return 1;
         } catch (IOException e) {
-            err.println("holdfast agent: " + e.getMessage());
+            err.println("holdfast agent: " + ErrorText.of(e));
             return 1;
         } catch (InterruptedException e) {
             Thread.currentThread().interrupt();

@@ -50,6 +50,7 @@ import io.holdfast.chunk.StoreException;
 import io.holdfast.common.SecurityAlarms;
 import io.holdfast.standard.Endpoint;
 import io.holdfast.standard.Epoch;
+import io.holdfast.standard.ErrorText;
 import io.holdfast.standard.Identifier;
 import io.holdfast.transport.auth.JobTickets;
 import io.holdfast.transport.auth.RequestContextCheck;
@@ -402,8 +403,7 @@ public final class MediaAgentService extends MediaAgentGrpc.MediaAgentImplBase
 
     private static Outcome.Builder outcomeOf(AgentJob job, Throwable thrown) {
         Outcome.Builder outcome = Outcome.newBuilder();
-        String message = thrown.getMessage();
-        outcome.setMessage(message == null ? thrown.getClass().getSimpleName() : message);
+        outcome.setMessage(ErrorText.of(thrown));
         if (job.isCheckpointing()) {
             return checkpointed();
         }
@@ -427,7 +427,7 @@ public final class MediaAgentService extends MediaAgentGrpc.MediaAgentImplBase
                 yield outcome.setState(Outcome.State.FAILED)
                         .setMessage(
                                 "The agent failed: "
-                                        + thrown
+                                        + ErrorText.of(thrown)
                                         + "; see its own log, then run the job again");
             }
         };
@@ -608,8 +608,7 @@ public final class MediaAgentService extends MediaAgentGrpc.MediaAgentImplBase
     }
 
     private static String message(Exception e) {
-        String message = e.getMessage();
-        return message == null ? e.getClass().getSimpleName() : message;
+        return ErrorText.of(e);
     }
 
     private interface Answer<T> {

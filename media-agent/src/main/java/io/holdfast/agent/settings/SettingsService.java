@@ -17,6 +17,7 @@ import io.holdfast.agent.proto.v1.WriteSettingsRequest;
 import io.holdfast.chunk.ClientKeys;
 import io.holdfast.chunk.WrongKey;
 import io.holdfast.common.DurableFile;
+import io.holdfast.standard.ErrorText;
 import io.holdfast.standard.FormatException;
 import io.holdfast.standard.Json;
 import io.holdfast.standard.JsonView;
@@ -120,7 +121,7 @@ public final class SettingsService extends SettingsGrpc.SettingsImplBase {
                 DurableFile.write(file, note.print().getBytes(StandardCharsets.UTF_8));
             } catch (IOException e) {
                 throw new RemoteException.Unknown(
-                        "The settings are written, and " + file + " is not: " + e, e);
+                        "The settings are written, and " + file + " is not: " + ErrorText.of(e), e);
             }
         }
     }
@@ -178,8 +179,7 @@ public final class SettingsService extends SettingsGrpc.SettingsImplBase {
                     RpcErrors.status(ErrorDetail.Code.UNAVAILABLE, message, "", null);
             case RemoteException.Unknown _ ->
                     RpcErrors.status(ErrorDetail.Code.CODE_UNSPECIFIED, message, "", null);
-            case FileSystemException _ ->
-                    RpcErrors.refused(e.getClass().getSimpleName() + ": " + message, "");
+            case FileSystemException _ -> RpcErrors.refused(ErrorText.of(e), "");
             case IOException _ -> RpcErrors.refused(message, "");
             default -> RpcErrors.fromHandler(e);
         };

@@ -24,10 +24,7 @@ public final class RehearsalText {
                 seconds(view.seconds()));
         line(
                 page,
-                "  sandbox epoch %s (namespace DRILL), lineage %s; production stays in %s, %s",
-                dash(view.sandboxEpoch()),
-                dash(view.sandboxLineage()),
-                view.productionEpoch(),
+                "  production: %s",
                 view.productionUntouched() ? "untouched" : "CHANGED MEANWHILE");
         RehearsalView.Snapshot of = view.snapshot();
         line(

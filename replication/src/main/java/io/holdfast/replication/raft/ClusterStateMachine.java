@@ -7,6 +7,7 @@ import io.holdfast.replication.state.ApplyResult;
 import io.holdfast.replication.state.ClusterState;
 import io.holdfast.replication.state.CommandEntry;
 import io.holdfast.replication.state.ReplyCodec;
+import io.holdfast.standard.ErrorText;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -309,7 +310,7 @@ final class ClusterStateMachine extends BaseStateMachine {
             DurableFile.syncFolder(folder);
             return CompletableFuture.completedFuture(null);
         } catch (IOException e) {
-            host.fatal("The folder " + folder + " cannot be made durable: " + e.getMessage(), e);
+            host.fatal("The folder " + folder + " cannot be made durable: " + ErrorText.of(e), e);
             return CompletableFuture.failedFuture(e);
         }
     }
@@ -322,7 +323,7 @@ final class ClusterStateMachine extends BaseStateMachine {
                 DurableFile.syncFolder(folder);
             } catch (IOException e) {
                 host.fatal(
-                        "The folder " + folder + " cannot be made durable: " + e.getMessage(), e);
+                        "The folder " + folder + " cannot be made durable: " + ErrorText.of(e), e);
             }
         }
     }

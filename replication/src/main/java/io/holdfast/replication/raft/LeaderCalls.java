@@ -102,9 +102,7 @@ final class LeaderCalls {
     private SubmitException unknown(UUID lineage, IOException e) {
         ratis.forgetClient(lineage);
         return new SubmitException.OutcomeUnknown(
-                "No answer from lineage "
-                        + lineage
-                        + " within "
+                "No answer from the cluster within "
                         + settings.submitTimeout().toMillis()
                         + " ms (leader "
                         + ratis.leader(lineage).orElse("unknown")
@@ -137,8 +135,7 @@ final class LeaderCalls {
             RatisNode.pause();
         }
         throw new SubmitException.Unavailable(
-                "Nobody leads lineage " + lineage + " as far as node " + ratis.nodeId() + " knows.",
-                last);
+                "Node " + ratis.nodeId() + " knows of no leader.", last);
     }
 
     /** Whether a majority still answers this node as the leader of this term. */

@@ -2,6 +2,7 @@ package io.holdfast.replication.raft;
 
 import io.holdfast.common.DurableFile;
 import io.holdfast.replication.proto.site.v1.LineageSpec;
+import io.holdfast.standard.ErrorText;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -22,7 +23,7 @@ final class RaftGroupFile {
                     "The file "
                             + file
                             + " is damaged: "
-                            + e.getMessage()
+                            + ErrorText.of(e)
                             + ". Start this node with an empty Raft folder, as a new member.",
                     e);
         }

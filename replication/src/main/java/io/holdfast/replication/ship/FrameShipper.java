@@ -7,6 +7,7 @@ import io.holdfast.chunk.FrameKind;
 import io.holdfast.chunk.LogPosition;
 import io.holdfast.chunk.PieceHeader;
 import io.holdfast.standard.Epoch;
+import io.holdfast.standard.ErrorText;
 import io.holdfast.storage.client.PoolClient;
 import io.holdfast.storage.client.StorageClient;
 import io.holdfast.storage.client.StorageSession;
@@ -357,7 +358,7 @@ public final class FrameShipper implements AutoCloseable {
         if (isClosed()) {
             return;
         }
-        String message = e.getMessage() == null ? e.toString() : e.getMessage();
+        String message = ErrorText.of(e);
         lock.lock();
         try {
             connected = false;

@@ -2,6 +2,7 @@ package io.holdfast.agent.config;
 
 import io.holdfast.common.FileAccessCheck;
 import io.holdfast.standard.Endpoint;
+import io.holdfast.standard.ErrorText;
 import io.holdfast.standard.FormatException;
 import io.holdfast.standard.Json;
 import io.holdfast.standard.JsonView;
@@ -97,7 +98,7 @@ public record AgentConfig(
             throw new Invalid(List.of(FileAccessCheck.explain(e)));
 
         } catch (IOException e) {
-            throw new Invalid(List.of(file + ": cannot be read (" + e.getMessage() + ")"));
+            throw new Invalid(List.of(file + ": cannot be read (" + ErrorText.of(e) + ")"));
         }
     }
 

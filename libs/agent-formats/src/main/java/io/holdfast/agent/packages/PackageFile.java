@@ -4,6 +4,7 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 
 import io.holdfast.common.DurableFile;
 import io.holdfast.common.LogSanitizer;
+import io.holdfast.standard.ErrorText;
 import io.holdfast.transport.join.JoinToken;
 import io.holdfast.transport.pki.Pem;
 import java.io.ByteArrayOutputStream;
@@ -109,7 +110,7 @@ public final class PackageFile implements AutoCloseable {
             throw e instanceof ZipException
                             || e instanceof EOFException
                             || e instanceof IllegalArgumentException
-                    ? bad("it is not a package: " + e.getMessage())
+                    ? bad("it is not a package: " + ErrorText.of(e))
                     : (IOException) e;
         }
     }

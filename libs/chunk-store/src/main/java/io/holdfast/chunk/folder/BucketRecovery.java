@@ -6,6 +6,7 @@ import io.holdfast.chunk.bucket.Bucket.Item;
 import io.holdfast.chunk.bucket.BucketSettings;
 import io.holdfast.chunk.folder.BucketObjectKey.Kind;
 import io.holdfast.chunk.folder.PackLocationMap.ObjectVersion;
+import io.holdfast.standard.ErrorText;
 import java.io.FileOutputStream;
 import java.io.IOException;
 import java.io.RandomAccessFile;
@@ -266,7 +267,7 @@ public final class BucketRecovery {
             try {
                 parsed = PackLocationMap.parse(bytes, pack);
             } catch (IOException e) {
-                problems.add(item.key() + " is skipped: " + e.getMessage() + ".");
+                problems.add(item.key() + " is skipped: " + ErrorText.of(e) + ".");
                 continue;
             }
             Optional<Item> data = data(parsed.map, objects);

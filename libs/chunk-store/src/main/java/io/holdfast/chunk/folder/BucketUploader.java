@@ -8,6 +8,7 @@ import io.holdfast.chunk.bucket.BucketSyncStatus;
 import io.holdfast.chunk.folder.BucketObjectKey.Kind;
 import io.holdfast.chunk.folder.PackBackend.ByteRange;
 import io.holdfast.chunk.folder.PackLocationMap.ObjectVersion;
+import io.holdfast.standard.ErrorText;
 import java.io.IOException;
 import java.nio.file.FileStore;
 import java.nio.file.Files;
@@ -208,8 +209,7 @@ public final class BucketUploader {
             }
             return worked;
         } catch (IOException | RuntimeException e) {
-            String why =
-                    e instanceof IOException && e.getMessage() != null ? e.getMessage() : e + "";
+            String why = ErrorText.of(e);
             if (!closed && trouble.filter(known -> known.why().equals(why)).isEmpty()) {
                 say.accept(why + ". Nothing is lost, and it is tried again");
             }

@@ -1,6 +1,7 @@
 package io.holdfast.chunk.folder;
 
 import io.holdfast.chunk.folder.IndexRunFile.Listing;
+import io.holdfast.standard.ErrorText;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -88,7 +89,7 @@ final class IndexRunFolder {
                     }
                 }
             } catch (IOException e) {
-                tell(path + " is made again from the indexes of its packs: " + e.getMessage());
+                tell(path + " is made again from the indexes of its packs: " + ErrorText.of(e));
             }
             if (run != null) {
                 run.close();
@@ -105,7 +106,7 @@ final class IndexRunFolder {
             try (Stream<Path> all = Files.list(folder)) {
                 all.filter(IndexRunFolder::isRun).forEach(files::add);
             } catch (IOException e) {
-                tell("Could not look into " + folder + ": " + e);
+                tell("Could not look into " + folder + ": " + ErrorText.of(e));
             }
         }
         Comparator<Path> byFirst =
@@ -150,7 +151,7 @@ final class IndexRunFolder {
                 Files.deleteIfExists(file);
             }
         } catch (IOException e) {
-            tell("Could not remove " + file + ": " + e);
+            tell("Could not remove " + file + ": " + ErrorText.of(e));
         }
     }
 

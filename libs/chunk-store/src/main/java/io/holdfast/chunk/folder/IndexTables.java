@@ -5,6 +5,7 @@ import io.holdfast.chunk.folder.FrameTable.CorruptTable;
 import io.holdfast.chunk.folder.FrameTable.IdWords;
 import io.holdfast.chunk.folder.FrameTable.Row;
 import io.holdfast.chunk.folder.IndexRunFile.Listing;
+import io.holdfast.standard.ErrorText;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.security.SecureRandom;
@@ -431,7 +432,7 @@ final class IndexTables {
                 more = ++repairs <= MOST_REPAIRS;
             } catch (IOException | RuntimeException | InternalError e) {
                 if (!closed) {
-                    folder.tell("A run of the index is written later: " + e);
+                    folder.tell("A run of the index is written later: " + ErrorText.of(e));
                 }
                 return;
             } finally {

@@ -1,6 +1,7 @@
 package io.holdfast.chunk.folder;
 
 import io.holdfast.chunk.StoreException;
+import io.holdfast.standard.ErrorText;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -81,7 +82,12 @@ final class PackLocationMaps {
             return PackLocationMap.parse(bytes, pack).map;
         } catch (IOException e) {
             throw new StoreException.Corrupt(
-                    "Refused " + file + ": " + e.getMessage() + ". " + BucketAttachment.FETCH_ANEW);
+                    "Refused "
+                            + file
+                            + ": "
+                            + ErrorText.of(e)
+                            + ". "
+                            + BucketAttachment.FETCH_ANEW);
         }
     }
 

@@ -9,6 +9,7 @@ import io.holdfast.chunk.FrameRepairer;
 import io.holdfast.chunk.LogPosition;
 import io.holdfast.chunk.MarkQueue;
 import io.holdfast.chunk.StoreException;
+import io.holdfast.standard.ErrorText;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -197,7 +198,7 @@ public final class StoreVerifier implements AutoCloseable {
                 lookAgain();
                 why = noRoom;
             } catch (IOException | RuntimeException e) {
-                why = e.getMessage() == null ? e.toString() : e.getMessage();
+                why = ErrorText.of(e);
             }
             Optional<String> failed = store.failure().map(StoreVerifier::failed);
             synchronized (this) {

@@ -10,6 +10,7 @@ import io.holdfast.chunk.PieceHeader;
 import io.holdfast.chunk.Reference;
 import io.holdfast.chunk.StoreException;
 import io.holdfast.chunk.WrongKey;
+import io.holdfast.standard.ErrorText;
 import io.holdfast.transport.wire.RemoteException;
 import java.io.IOException;
 import java.util.ArrayList;
@@ -224,8 +225,7 @@ public final class PieceReader implements AutoCloseable {
     }
 
     private static String message(Exception e) {
-        String message = e.getMessage();
-        return message == null ? e.getClass().getSimpleName() : message;
+        return ErrorText.of(e);
     }
 
     @Override

@@ -9,6 +9,7 @@ import io.holdfast.agent.stream.StoredDump;
 import io.holdfast.common.LogSanitizer;
 import io.holdfast.standard.ClientResource;
 import io.holdfast.standard.Endpoint;
+import io.holdfast.standard.ErrorText;
 import io.holdfast.standard.Source;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -111,7 +112,7 @@ public record DumpLoadCheck(Path home) {
             job.checkCancelled();
             return bytesOnly(String.valueOf(stopped.get()));
         } catch (IOException e) {
-            return bytesOnly(String.valueOf(e.getMessage()));
+            return bytesOnly(ErrorText.of(e));
         }
     }
 
@@ -141,7 +142,7 @@ public record DumpLoadCheck(Path home) {
                 Thread.sleep(WATCH);
             }
         } catch (IOException e) {
-            stopped.set(String.valueOf(e.getMessage()));
+            stopped.set(ErrorText.of(e));
         } catch (InterruptedException e) {
             // The load has ended.
         }

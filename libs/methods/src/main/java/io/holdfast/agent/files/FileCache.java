@@ -6,6 +6,7 @@ import io.holdfast.chunk.ChunkId;
 import io.holdfast.chunk.ManifestEntry.Hole;
 import io.holdfast.chunk.Reference;
 import io.holdfast.standard.Chunking;
+import io.holdfast.standard.ErrorText;
 import java.io.BufferedOutputStream;
 import java.io.Closeable;
 import java.io.IOException;
@@ -212,7 +213,7 @@ public final class FileCache implements Closeable {
             if (e instanceof Unusable unusable) {
                 throw unusable;
             }
-            throw new Unusable(path, "damaged (" + e.getMessage() + ")");
+            throw new Unusable(path, "damaged (" + ErrorText.of(e) + ")");
         }
     }
 

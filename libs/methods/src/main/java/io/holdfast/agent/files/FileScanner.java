@@ -4,6 +4,7 @@ import io.holdfast.agent.piece.JobMonitor;
 import io.holdfast.chunk.FileAttributes;
 import io.holdfast.chunk.ManifestEntry;
 import io.holdfast.chunk.Timestamp;
+import io.holdfast.standard.ErrorText;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.AccessDeniedException;
@@ -308,8 +309,7 @@ public final class FileScanner {
         if (e instanceof FileSystemException f && f.getReason() != null) {
             return f.getReason();
         }
-        String message = e.getMessage();
-        return message == null ? e.getClass().getSimpleName() : message;
+        return ErrorText.of(e);
     }
 
     /** What the JDK would have thrown, when it has a name for it. */

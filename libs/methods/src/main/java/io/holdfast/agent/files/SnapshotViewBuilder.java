@@ -2,6 +2,7 @@ package io.holdfast.agent.files;
 
 import io.holdfast.agent.piece.JobFailed;
 import io.holdfast.agent.piece.JobMonitor;
+import io.holdfast.standard.ErrorText;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.LinkOption;
@@ -181,9 +182,7 @@ final class SnapshotViewBuilder {
                 join(path, stat);
             } catch (IOException e) {
                 String why =
-                        e instanceof Posix.Failure failure
-                                ? failure.reason()
-                                : String.valueOf(e.getMessage());
+                        e instanceof Posix.Failure failure ? failure.reason() : ErrorText.of(e);
                 if (source != null && (sources.leadsTo(path) || path.length == 0)) {
                     throw refused(source, why);
                 }

@@ -3,6 +3,7 @@ package io.holdfast.transport.join;
 import io.holdfast.common.DurableFile;
 import io.holdfast.common.LogSanitizer;
 import io.holdfast.standard.Endpoint;
+import io.holdfast.standard.ErrorText;
 import io.holdfast.standard.Json;
 import io.holdfast.standard.JsonView;
 import io.holdfast.transport.pki.EcKeys;
@@ -183,7 +184,7 @@ public final class JoinClient {
                             door,
                             e instanceof UnknownHostException
                                     ? "this machine cannot resolve that name"
-                                    : LogSanitizer.of(String.valueOf(e.getMessage()), MAX_SAID));
+                                    : LogSanitizer.of(ErrorText.of(e), MAX_SAID));
                 }
             }
             if (!reached || round == ROUNDS) {

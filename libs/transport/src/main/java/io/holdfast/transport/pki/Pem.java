@@ -1,6 +1,7 @@
 package io.holdfast.transport.pki;
 
 import io.holdfast.common.DurableFile;
+import io.holdfast.standard.ErrorText;
 import io.holdfast.standard.FormatException;
 import io.holdfast.standard.TextFiles;
 import java.io.ByteArrayInputStream;
@@ -100,7 +101,7 @@ public final class Pem {
                 }
             }
         } catch (CertificateException e) {
-            throw new IOException(what + ": not PEM of X.509 certificates: " + e, e);
+            throw new IOException(what + ": not PEM of X.509 certificates: " + ErrorText.of(e), e);
         }
         if (certificates.isEmpty()) {
             throw new IOException(what + " holds no -----BEGIN CERTIFICATE----- block");

@@ -9,6 +9,7 @@ import io.holdfast.agent.proto.v1.ErrorDetail;
 import io.holdfast.chunk.StoreException;
 import io.holdfast.common.LogSanitizer;
 import io.holdfast.standard.Epoch;
+import io.holdfast.standard.ErrorText;
 import io.holdfast.standard.FormatException;
 import io.holdfast.standard.Letters;
 import io.holdfast.transport.epoch.ImpossibleEpochException;
@@ -91,32 +92,31 @@ public final class RpcErrors {
             case StaleEpochException e ->
                     status(
                             ErrorDetail.Code.STALE_EPOCH,
-                            messageOf(e),
+                            ErrorText.of(e),
                             "The active site has changed; see: holdfast status",
                             e.max());
-            case FormatException e -> refused(messageOf(e), "Correct the request");
+            case FormatException e -> refused(ErrorText.of(e), "Correct the request");
             case ImpossibleEpochException e ->
-                    refused(messageOf(e), "The active site has changed; see: holdfast status");
+                    refused(ErrorText.of(e), "The active site has changed; see: holdfast status");
             case StoreException.Full e ->
                     status(
                             ErrorDetail.Code.FULL,
-                            messageOf(e),
+                            ErrorText.of(e),
                             "Free space, then run the job again; nothing acknowledged is lost",
                             null);
             case StoreException.Missing e ->
-                    status(ErrorDetail.Code.NOT_FOUND, messageOf(e), "", null);
-            case StoreException.ReadOnly e -> refused(messageOf(e), "Write to the store itself");
+                    status(ErrorDetail.Code.NOT_FOUND, ErrorText.of(e), "", null);
+            case StoreException.ReadOnly e -> refused(ErrorText.of(e), "Write to the store itself");
             case StoreException.Corrupt e ->
                     status(
                             ErrorDetail.Code.CORRUPT,
-                            messageOf(e),
+                            ErrorText.of(e),
                             "Repair it from the other site: holdfast verify --heal",
                             null);
             default -> {
                 log.warn("A handler failed in a way that its caller will read as unknown", thrown);
                 yield Status.UNKNOWN
-                        .withDescription(
-                                thrown.getClass().getSimpleName() + ": " + messageOf(thrown))
+                        .withDescription(ErrorText.of(thrown))
                         .withCause(thrown)
                         .asRuntimeException();
             }
@@ -141,11 +141,7 @@ public final class RpcErrors {
             }
             default -> {
                 return new RemoteException.Unknown(
-                        "Outcome unknown: "
-                                + thrown.getClass().getSimpleName()
-                                + ": "
-                                + messageOf(thrown),
-                        thrown);
+                        "Outcome unknown: " + ErrorText.of(thrown), thrown);
             }
         }
         return of(status, trailers, thrown);
@@ -259,7 +255,7 @@ public final class RpcErrors {
         for (int depth = 0; at != null && depth < 16; depth++, at = at.getCause()) {
             if (at instanceof CertificateException refusal) {
                 return new RemoteException.Refused(
-                        ErrorDetail.Code.UNAUTHORIZED, messageOf(refusal), "", null, cause);
+                        ErrorDetail.Code.UNAUTHORIZED, ErrorText.of(refusal), "", null, cause);
             }
             if (at instanceof SSLException ssl && alert == null) {
                 alert = ssl;
@@ -268,14 +264,14 @@ public final class RpcErrors {
         if (alert == null) {
             return null;
         }
-        String text = Letters.lower(messageOf(alert));
+        String text = Letters.lower(ErrorText.of(alert));
         boolean aboutCertificate =
                 text.contains("certificate") || text.contains("unknown_ca") || text.contains(" ca");
         return aboutCertificate
                 ? new RemoteException.Refused(
                         ErrorDetail.Code.UNAUTHORIZED,
                         "The server refused the certificate of this process ("
-                                + messageOf(alert)
+                                + ErrorText.of(alert)
                                 + ")",
                         "Check that it was issued by the same cluster and has not expired;"
                                 + " the server's log says who and why",
@@ -298,21 +294,21 @@ public final class RpcErrors {
     }
 
     private static String describe(Status status) {
-        StringBuilder text = new StringBuilder(status.getCode().name());
-        if (status.getDescription() != null) {
+        StringBuilder text =
+                new StringBuilder(Letters.lower(status.getCode().name()).replace('_', ' '));
+        if (status.getCode() == Status.Code.DEADLINE_EXCEEDED) {
+            return "timed out";
+        }
+        if (status.getDescription() != null && !status.getDescription().equals("io exception")) {
             text.append(": ").append(status.getDescription());
         }
         Throwable at = status.getCause();
         for (int depth = 0; at != null && depth < 4; depth++, at = at.getCause()) {
-            if (at.getMessage() != null && text.indexOf(at.getMessage()) < 0) {
-                text.append(": ").append(at.getMessage());
+            if (at.getMessage() != null && text.indexOf(ErrorText.of(at)) < 0) {
+                text.append(": ").append(ErrorText.of(at));
             }
         }
         return text.toString();
-    }
-
-    private static String messageOf(Throwable thrown) {
-        return thrown.getMessage() == null ? thrown.toString() : thrown.getMessage();
     }
 
     private static Status statusOf(ErrorDetail.Code code) {

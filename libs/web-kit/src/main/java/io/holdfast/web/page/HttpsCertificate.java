@@ -1,5 +1,6 @@
 package io.holdfast.web.page;
 
+import io.holdfast.standard.ErrorText;
 import io.holdfast.transport.pki.Pem;
 import io.holdfast.transport.tls.TlsMaterial;
 import io.micronaut.context.annotation.Replaces;
@@ -48,7 +49,7 @@ public record HttpsCertificate(SslContext tls) {
                         "The console shows the node's own certificate because the one in "
                                 + folder
                                 + " cannot be used: "
-                                + e
+                                + ErrorText.of(e)
                                 + ". Put cert.pem and its key.pem (PKCS #8) there, and restart the node");
             }
         }

@@ -3,6 +3,7 @@ package io.holdfast.node.alerts;
 import io.holdfast.agent.stream.HookRunner;
 import io.holdfast.node.init.AlertSecret;
 import io.holdfast.standard.AlertResource;
+import io.holdfast.standard.ErrorText;
 import io.holdfast.standard.FormatException;
 import io.holdfast.standard.Json;
 import io.holdfast.standard.Resource;
@@ -239,9 +240,7 @@ final class AlertChannels implements AlertTransport {
             return "its answer is not valid HTTP"; // and may be an echo of the request
         }
         Throwable last = causes.getLast();
-        String said =
-                Objects.requireNonNullElse(last.getMessage(), last.getClass().getSimpleName())
-                        .strip();
+        String said = ErrorText.of(last).strip();
         return has.test(CertificateException.class)
                 ? "its certificate is not accepted (" + said + "). Add a private CA to " + trusted
                 : said;

@@ -162,7 +162,7 @@ public final class AlertDispatcher {
                         alert.name(),
                         List.of(test),
                         List.of(),
-                        0,
+                        List.of(),
                         false));
         return outbox.mute().map(HostHealthReport.UnsentAlert::why);
     }

@@ -1,6 +1,7 @@
 package io.holdfast.node.alerts;
 
 import io.holdfast.common.LogSanitizer;
+import io.holdfast.node.api.Counts;
 import io.holdfast.standard.AlertResource;
 import io.holdfast.standard.Json;
 import java.nio.charset.StandardCharsets;
@@ -18,7 +19,7 @@ import java.util.stream.Collectors;
  * @param id the same when the same news are sent again, by whichever node
  * @param news what its readers do not know yet
  * @param over what they were told, and is so no more
- * @param still how many things that they were told are not over
+ * @param still keys of the problems reported earlier that are not resolved
  * @param whole whether the sender speaks for the cluster, not only for itself
  */
 record AlertMessage(
@@ -28,7 +29,7 @@ record AlertMessage(
         String alert,
         List<AlertLine> news,
         List<AlertLine> over,
-        int still,
+        List<String> still,
         boolean whole)
         implements OutgoingMessage {
     private static final int MOST_LINES = 60;
@@ -46,7 +47,7 @@ record AlertMessage(
     }
 
     boolean isAllWell() {
-        return whole && news.isEmpty() && still == 0;
+        return whole && news.isEmpty() && still.isEmpty();
     }
 
     /** {@code critical} or {@code warning}; {@code over} without news. */
@@ -98,9 +99,12 @@ record AlertMessage(
                                     Collectors.joining(
                                             ", ", "And more: ", ". See: holdfast status")));
         }
-        if (still > 0) {
+        if (!still.isEmpty()) {
             lines.add(
-                    "Earlier problems that may still be open: " + still + ". See: holdfast status");
+                    Counts.of(still.size(), "earlier problem")
+                            + " may still be open: "
+                            + LogSanitizer.of(String.join(", ", still), 300)
+                            + ". See: holdfast status");
         } else if (isAllWell()) {
             lines.add("No open problems for this alert.");
         }
@@ -120,7 +124,7 @@ record AlertMessage(
                 .put("subject", subject())
                 .put("text", text())
                 .put("allWell", isAllWell())
-                .put("stillOpen", still)
+                .put("stillOpen", still.size())
                 .put("news", items(news))
                 .put("newsCount", news.size())
                 .put("over", items(over))

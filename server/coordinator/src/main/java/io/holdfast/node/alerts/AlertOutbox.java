@@ -92,6 +92,7 @@ final class AlertOutbox {
                 .forEach(news::add);
         List<AlertLine> over = new ArrayList<>();
         List<AlertLine> ended = new ArrayList<>();
+        List<String> still = new ArrayList<>();
         told.forEach((key, micros) -> {
             AlertLine notice = AlertLine.ofKey(key);
             if (!pending.covers(alert, notice)) {
@@ -99,6 +100,8 @@ final class AlertOutbox {
             } else if (pending.isOver(notice, micros) && !pacing.flaps(key)) {
                 ended.add(notice);
                 over.add(notice);
+            } else {
+                still.add(notice.key());
             }
         });
         if (news.isEmpty() && over.isEmpty()) {
@@ -115,7 +118,7 @@ final class AlertOutbox {
                                     ? news
                                     : news.stream().map(AlertLine::unquoted).toList(),
                             over,
-                            told.size() - ended.size(),
+                            still,
                             pending.leads());
             deferred.retry(resource); // so that no alarm arrives after its all-clear
             if (send(resource, message)) {

@@ -5,6 +5,7 @@ import io.holdfast.agent.proto.v1.Outcome;
 import io.holdfast.agent.proto.v1.Progress;
 import io.holdfast.node.api.JobSearchApi;
 import io.holdfast.node.api.JobView;
+import io.holdfast.standard.ErrorText;
 import io.holdfast.standard.Json;
 import java.io.File;
 import java.io.IOException;
@@ -359,7 +360,9 @@ public final class JobProgressTracker {
         try (var lines = Files.lines(file)) {
             return lines.limit(MAX_LINES).map(JobProgressTracker::parsed).toList();
         } catch (IOException | UncheckedIOException e) {
-            return List.of(new JobView.LogLine("WARNING", file.toString(), "unreadable: " + e));
+            return List.of(
+                    new JobView.LogLine(
+                            "WARNING", file.toString(), "unreadable: " + ErrorText.of(e)));
         }
     }
 

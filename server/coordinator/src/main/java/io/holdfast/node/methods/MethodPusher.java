@@ -16,6 +16,7 @@ import io.holdfast.agent.proto.v1.QueryRequest;
 import io.holdfast.common.LogSanitizer;
 import io.holdfast.node.api.Sizes;
 import io.holdfast.node.jobs.AgentReportLimits;
+import io.holdfast.standard.ErrorText;
 import io.holdfast.standard.Release;
 import io.holdfast.transport.wire.RemoteException;
 import java.io.IOException;
@@ -106,7 +107,8 @@ final class MethodPusher {
                     !(said instanceof RemoteException.Refused no)
                             || no.code() == ErrorDetail.Code.CORRUPT);
         } catch (IOException e) {
-            return result(Optional.of("The node cannot read the package: " + e), true);
+            return result(
+                    Optional.of("The node cannot read the package: " + ErrorText.of(e)), true);
         }
     }
 

@@ -26,6 +26,7 @@ import io.holdfast.node.state.StateQueries.Client;
 import io.holdfast.replication.state.ClusterState;
 import io.holdfast.replication.state.JobRecord;
 import io.holdfast.standard.Endpoint;
+import io.holdfast.standard.ErrorText;
 import io.holdfast.standard.Identifier;
 import io.holdfast.standard.Job;
 import io.holdfast.standard.Mbr;
@@ -472,7 +473,7 @@ public final class MethodService implements MethodApi, JobRunner.Preparation, Au
         } catch (IOException e) {
             throw new ApiException(
                     ApiException.Kind.FAILED,
-                    "Node " + node + " cannot save the package: " + e,
+                    "Node " + node + " cannot save the package: " + ErrorText.of(e),
                     "Check its disk, then repeat it");
         }
     }

@@ -11,6 +11,7 @@ import io.holdfast.node.init.MbrKeys;
 import io.holdfast.node.stores.CatalogRowBuilder;
 import io.holdfast.node.stores.StateBackupFile;
 import io.holdfast.replication.state.ClusterState;
+import io.holdfast.standard.ErrorText;
 import io.holdfast.standard.FormatException;
 import io.holdfast.standard.MbrFormat;
 import io.holdfast.standard.Site;
@@ -44,7 +45,7 @@ final class RecoveryCheck {
                                 + MbrKeys.HOW_TO_GET);
             }
         } catch (IOException | FormatException e) {
-            run.problem("The MBR " + node.mbr() + " is not usable: " + e.getMessage());
+            run.problem("The MBR " + node.mbr() + " is not usable: " + ErrorText.of(e));
         }
         Optional<StateBackupFile> copy =
                 StateBackupFile.read(

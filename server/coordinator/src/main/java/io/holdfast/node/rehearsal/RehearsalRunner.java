@@ -19,6 +19,7 @@ import io.holdfast.node.state.ClusterLog;
 import io.holdfast.node.state.PoolQueries;
 import io.holdfast.replication.raft.RaftHost;
 import io.holdfast.replication.raft.RaftSettings;
+import io.holdfast.standard.ErrorText;
 import io.holdfast.standard.RehearsalResource;
 import io.holdfast.transport.epoch.EpochGuard;
 import io.holdfast.transport.tls.PeerIdentity;
@@ -174,7 +175,7 @@ public final class RehearsalRunner implements AutoCloseable {
             }
             return tls;
         } catch (IOException e) {
-            throw refused(String.valueOf(e.getMessage()), "Re-enrol it");
+            throw refused(ErrorText.of(e), "Re-enrol it");
         }
     }
 
@@ -234,7 +235,7 @@ public final class RehearsalRunner implements AutoCloseable {
                     "Start it again when the node runs");
         } catch (IOException | CatalogException | RuntimeException e) {
             LOG.warn("Rehearsal {} ended early", id, e);
-            run.problem("The rehearsal ended early: " + e.getMessage());
+            run.problem("The rehearsal ended early: " + ErrorText.of(e));
         }
         Map<String, String> after = fingerprint();
         if (!after.equals(before)) {
@@ -297,7 +298,7 @@ public final class RehearsalRunner implements AutoCloseable {
             try {
                 DurableFile.write(file, resource.report().getBytes(StandardCharsets.UTF_8));
             } catch (IOException disk) {
-                where = ", and not in a file either: " + disk.getMessage();
+                where = ", and not in a file either: " + ErrorText.of(disk);
             }
             LOG.warn(
                     "Report of rehearsal {} is not stored: {}{}", view.id(), e.getMessage(), where);

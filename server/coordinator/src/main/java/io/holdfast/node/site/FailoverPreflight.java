@@ -135,7 +135,7 @@ final class FailoverPreflight {
                             : Optional.of(
                                     "This site is DRAINING for a switchover; run failover at the"
                                             + " other one, or wait until the switchover ends");
-            case ACTIVE -> Optional.of("This site is ACTIVE already, in epoch " + state.epoch());
+            case ACTIVE -> Optional.of("This site is ACTIVE already");
             case WITNESS -> Optional.of("A witness stores no backup and is never active");
             case BOOT, SEALING, PROMOTING ->
                     Optional.of(
@@ -180,13 +180,6 @@ final class FailoverPreflight {
         if (!peer.reachable()) {
             return who + " does not answer";
         }
-        return who
-                + " answers: "
-                + peer.description()
-                        .map(d ->
-                                d.state()
-                                        + ", promise "
-                                        + d.promise().map(Epoch::toString).orElse("none"))
-                        .orElse("");
+        return who + " answers: " + peer.description().map(d -> d.state()).orElse("");
     }
 }

@@ -24,6 +24,7 @@ import io.holdfast.replication.raft.SubmitException;
 import io.holdfast.replication.site.NodeDescription;
 import io.holdfast.replication.site.SiteAckSender;
 import io.holdfast.standard.Epoch;
+import io.holdfast.standard.ErrorText;
 import io.holdfast.standard.Site;
 import io.holdfast.transport.epoch.EpochGuard;
 import io.holdfast.transport.epoch.StaleEpochException;
@@ -345,7 +346,7 @@ public final class SiteController implements AutoCloseable {
                 decision = SiteStateMachine.step(before, event);
             } catch (RuntimeException e) {
                 LOG.error("The site machine refused {} in {}", event, before.describe(), e);
-                problem = e.getMessage() == null ? e.toString() : e.getMessage();
+                problem = ErrorText.of(e);
                 continue;
             }
             state = decision.state();

@@ -234,10 +234,7 @@ public final class WriteAckWaiter {
         ClusterState state = leader.state();
         return new ApiException(
                 ApiException.Kind.UNKNOWN,
-                "Written at index "
-                        + index
-                        + " of lineage "
-                        + lineage
+                "Saved at this site"
                         + (leads
                                 ? ", but site "
                                         + state.epoch().site().peer().word()

@@ -6,6 +6,7 @@ import io.holdfast.common.DurableFile;
 import io.holdfast.common.config.ConfigException;
 import io.holdfast.node.config.NodeConfig;
 import io.holdfast.node.config.NodeYamlEditor;
+import io.holdfast.standard.ErrorText;
 import io.holdfast.standard.TextFiles;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
@@ -31,7 +32,7 @@ public final class CatalogLocation {
             throw node.catalog().flatMap(NodeConfig.Catalog::mariaDb).isPresent()
                     ? cause
                     : new IOException(
-                            cause.getMessage()
+                            ErrorText.of(cause)
                                     + "\nIf it is damaged, rebuild it from the store: holdfast catalog rebuild --anew --config "
                                     + node.file(),
                             cause);

@@ -6,6 +6,7 @@ import io.holdfast.common.DurableFile;
 import io.holdfast.common.FileAccessCheck;
 import io.holdfast.replication.state.LogTail;
 import io.holdfast.standard.Epoch;
+import io.holdfast.standard.ErrorText;
 import java.io.ByteArrayInputStream;
 import java.io.ByteArrayOutputStream;
 import java.io.DataInputStream;
@@ -152,7 +153,7 @@ public record StateBackupFile(
                 // Never written, or just now becoming the one before.
             } catch (IOException e) {
                 unread.accept(
-                        "The saved cluster state " + file + " cannot be read: " + e.getMessage());
+                        "The saved cluster state " + file + " cannot be read: " + ErrorText.of(e));
             }
         }
         return Optional.empty();

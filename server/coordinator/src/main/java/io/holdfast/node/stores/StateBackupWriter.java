@@ -10,6 +10,7 @@ import io.holdfast.replication.raft.SubmitException;
 import io.holdfast.replication.state.ClusterState;
 import io.holdfast.replication.state.LogTail;
 import io.holdfast.standard.Epoch;
+import io.holdfast.standard.ErrorText;
 import io.holdfast.standard.TextFiles;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -144,7 +145,7 @@ public final class StateBackupWriter implements RaftListener, AutoCloseable {
                         store,
                         e.toString());
             }
-            facts = List.of(new Fact.RecordNotCopied(node, String.valueOf(e.getMessage())));
+            facts = List.of(new Fact.RecordNotCopied(node, ErrorText.of(e)));
             changes.release();
             return RETRY;
         }

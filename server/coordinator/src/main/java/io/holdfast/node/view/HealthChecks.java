@@ -1,5 +1,6 @@
 package io.holdfast.node.view;
 
+import io.holdfast.common.LogSanitizer;
 import io.holdfast.node.api.GroupRestoreApi.GroupRestore;
 import io.holdfast.node.api.MethodApi.Check;
 import io.holdfast.node.api.Sizes;
@@ -64,12 +65,15 @@ public final class HealthChecks {
         /** In one short line. What the client says is marked as such, so that it cannot pass for our advice. */
         String words() {
             String said = message.replaceAll("[\\s\"]+", " ").strip();
-            return said.isEmpty()
-                    ? state
-                    : state
-                            + ", \""
-                            + said.substring(0, Math.min(said.length(), MAX_SAID))
-                            + (said.length() > MAX_SAID ? "...\"" : "\"");
+            return said.isEmpty() ? state : state + ", \"" + shortened(said) + "\"";
+        }
+
+        /** Cuts a long message after a sentence, if one ends near the limit. */
+        private static String shortened(String said) {
+            int end = said.lastIndexOf(". ", MAX_SAID);
+            return said.length() > MAX_SAID && end > MAX_SAID / 2
+                    ? said.substring(0, end)
+                    : LogSanitizer.of(said, MAX_SAID);
         }
     }
 

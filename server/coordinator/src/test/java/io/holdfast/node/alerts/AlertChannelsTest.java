@@ -85,7 +85,8 @@ class AlertChannelsTest {
     private Duration limit = Duration.ofMinutes(2);
 
     private static AlertMessage letter(List<AlertLine> news) {
-        return new AlertMessage(new UUID(1, 2), "acme", "l1", "ops", news, List.of(), 0, true);
+        return new AlertMessage(
+                new UUID(1, 2), "acme", "l1", "ops", news, List.of(), List.of(), true);
     }
 
     @BeforeEach

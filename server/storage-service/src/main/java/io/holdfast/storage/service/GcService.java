@@ -36,6 +36,7 @@ import io.holdfast.chunk.gc.GcState;
 import io.holdfast.chunk.gc.StoreVerifier;
 import io.holdfast.common.SecurityAlarms;
 import io.holdfast.standard.Epoch;
+import io.holdfast.standard.ErrorText;
 import io.holdfast.transport.auth.RequestContextCheck;
 import io.holdfast.transport.epoch.EpochGuard;
 import io.holdfast.transport.tls.PeerIdentity;
@@ -396,13 +397,7 @@ public final class GcService extends CollectorGrpc.CollectorImplBase implements 
             done = work.run();
         } catch (IOException | RuntimeException e) {
             log.warn("Collection {} failed", run, e);
-            done =
-                    work(
-                            run,
-                            "FAILED",
-                            List.of(e.getMessage() == null ? e.toString() : e.getMessage()),
-                            0,
-                            0);
+            done = work(run, "FAILED", List.of(ErrorText.of(e)), 0, 0);
         }
         synchronized (this) {
             last = done;

@@ -57,8 +57,6 @@ public record ClusterPage(SiteStatusSummary sites, List<Member> members, List<Ne
                 SiteStatusSummary.title(sites.active())
                         + " is "
                         + sites.is(sites.active())
-                        + ", in epoch "
-                        + sites.view().epoch()
                         + "."
                         + (versions > 1
                                 ? " The nodes run "

@@ -201,24 +201,7 @@ public final class FailoverChecklists {
     }
 
     private static ChecklistItem step(StepView step) {
-        String text =
-                switch (step.name()) {
-                    case "pre-flight" -> "Check the other site again";
-                    case "seal" -> "Fence the old active site";
-                    case "promises" -> "Collect the nodes' votes";
-                    case "lease" -> "Wait for the old leader's lease to expire";
-                    case "read tails" -> "Read what has reached this site";
-                    case "open lineage" -> "Open the cluster state for writing";
-                    case "epoch change" -> "Change the active site";
-                    case "rewrite map" -> "Use the addresses of this site";
-                    case "drain" -> "Let running jobs end: " + step.detail();
-                    case "checkpoint" -> "Interrupt the rest: " + step.detail();
-                    case "barrier" -> "Wait until the other site has everything";
-                    case "activate" -> "Wait until it is active";
-                    case "abort" -> "Roll back the switchover";
-                    default -> step.name();
-                };
-        return new ChecklistItem("good", text, millis(step.millis()), "");
+        return new ChecklistItem("good", step.title(), millis(step.millis()), "");
     }
 
     /** {@code 7 ms}, {@code 1.8 s}; a dash for what never happened. */

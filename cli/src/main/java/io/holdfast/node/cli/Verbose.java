@@ -1,0 +1,24 @@
+package io.holdfast.node.cli;
+
+import java.util.function.IntSupplier;
+
+/** The global {@code --verbose} flag. Scoped to one command: the console runs several in one process. */
+final class Verbose {
+    static final String OPTION = "--verbose";
+    private static final ScopedValue<Boolean> ON = ScopedValue.newInstance();
+
+    private Verbose() {}
+
+    static int run(boolean on, IntSupplier command) {
+        return ScopedValue.where(ON, on).call(command::getAsInt);
+    }
+
+    static boolean isOn() {
+        return ON.orElse(false);
+    }
+
+    /** The text with {@code --verbose}, else nothing. */
+    static String only(String internals) {
+        return isOn() ? internals : "";
+    }
+}
