@@ -26,7 +26,7 @@ final class PiecesCommand extends ApiCommand {
             names = "--limit",
             paramLabel = "N",
             defaultValue = "50",
-            description = "Maximum number of jobs. Default: ${DEFAULT-VALUE}.")
+            description = "Maximum number of backups. Default: ${DEFAULT-VALUE}.")
     private int limit;
 
     @Override

@@ -176,7 +176,7 @@ class CommandTest {
         String then =
                 FakeNodeApi.laterPiece(FakeNodeApi.PIECE, 9).backupTime().iso().substring(0, 10);
         assertThat(asked("restore", "crit:/home", "--at", then, "--target", "/t").err())
-                .contains("piece " + FakeNodeApi.PIECE);
+                .contains("id " + FakeNodeApi.PIECE);
         assertThat(asked("versions", "crit:/home/a", "--limit", "0").out())
                 .contains(CliFormat.count(20_006) + " older backups");
     }
@@ -224,18 +224,19 @@ class CommandTest {
         r = asked("backup", "crit");
         assertThat(r.code()).isEqualTo(ExitCode.UNKNOWN);
         assertThat(r.out())
-                .contains("COMPLETE, 1 warning, waiting for dr-data")
+                .contains("COMPLETE, 1 warning, waiting for the other site")
                 .contains("metadata UNPROTECTED: RPO at risk since")
                 .contains("12 changes, 3.4 MB");
         LOCAL.asked.clear();
         r = asked("backup", "crit", "--wait-for", "local");
         assertThat(r.code()).as("whatever the policy says").isZero();
-        assertThat(r.out()).contains("waiting for dr-data");
+        assertThat(r.out()).contains("waiting for the other site");
         LOCAL.safety = safety("dr-log", "dr-data", true);
         assertThat(asked("backup", "crit", "--wait-for", "dr-log").code()).isZero();
         assertThat(asked("backup", "crit", "--no-wait").code()).isZero();
         assertThat(asked("backup", "crit", "--wait-for", "mars").code()).isEqualTo(ExitCode.USAGE);
-        assertThat(asked("jobs").out()).contains("COMPLETE, waiting for dr-data", "RECORD");
+        assertThat(asked("jobs").out())
+                .contains("COMPLETE, waiting for the other site", "METADATA");
         assertThat(asked("jobs", "--json").json().get(0).get("safety").get("green").asBoolean())
                 .isFalse();
 
@@ -443,7 +444,7 @@ class CommandTest {
                                 .out())
                 .contains("+ schedule hourly", "zone Asia/Tokyo", "Saved. PROTECTED");
         assertThat(asked("schedule", "add", "hourly", "--cron", "1 * * * *").err())
-                .contains("There is a schedule hourly already", "schedule set hourly");
+                .contains("There is already a schedule hourly", "schedule set hourly");
         Result r = asked("schedule", "set", "hourly", "--cron", "5 * * * *", "--json");
         assertThat(r.json().get("result").get("info").get("cron").asText()).isEqualTo("5 * * * *");
         assertThat(r.json().get("result").get("info").get("zone").asText()).isEqualTo("Asia/Tokyo");
@@ -566,7 +567,7 @@ class CommandTest {
         UUID lacking = new UUID(7, 7);
         LOCAL.newerPieces = List.of(FakeNodeApi.pieceWith(lacking, Map.of("lacks", "/home/docs")));
         assertThat(asked("restore", "crit:/home/docs/a", "--target", "/t").err())
-                .contains("piece " + FakeNodeApi.PIECE, lacking + ", is skipped");
+                .contains("id " + FakeNodeApi.PIECE, lacking + ", is skipped");
         LOCAL.newerPieces = List.of();
         String id = FakeNodeApi.PIECE.toString();
         assertThat(asked("ls", id.substring(0, 9)).code()).isZero();
@@ -681,7 +682,7 @@ class CommandTest {
         assertThat(unsure.err()).contains("--yes").contains("l1 127.10.11.44:9872 does not answer");
         Result r = asked("failover", "--yes", "--reason", "fire");
         assertThat(r.code()).as(r.err()).isZero();
-        assertThat(r.out()).contains("2.dr is open and writable after 2.10 s", "SUSPENDED noncrit");
+        assertThat(r.out()).contains("the site is active after 2.10 s", "SUSPENDED noncrit");
         assertThat(DR.asked).contains("failover false operator fire as operator operator");
         assertThat(LOCAL.asked).isEmpty();
         assertThat(asked("failover", "--yes", "--json").json().get("epoch").asText())
@@ -763,7 +764,7 @@ class CommandTest {
     void theStepsOfASwitchoverAreToldUpToItsRefusal() {
         Result r = asked("switchover", "--to", "dr", "--yes");
         assertThat(r.code()).as(r.err()).isZero();
-        assertThat(r.err()).isEqualTo("  drain ... 5 ms\n");
+        assertThat(r.err()).isEqualTo("  Let running jobs end ... 5 ms\n");
         LOCAL.steps =
                 () -> List.of(new StepView("pre-flight", 3, ""), new StepView("drain", 5, ""));
         LOCAL.meanwhile =
@@ -773,7 +774,9 @@ class CommandTest {
                 };
         r = asked("switchover", "--to", "dr", "--yes");
         assertThat(r.code()).isEqualTo(ExitCode.REFUSED);
-        assertThat(r.err()).startsWith("  pre-flight ... 3 ms\n  drain ... 5 ms\nnot level");
+        assertThat(r.err())
+                .startsWith(
+                        "  Check the other site again ... 3 ms\n  Let running jobs end ... 5 ms\nnot level");
     }
 
     @Test
@@ -859,7 +862,7 @@ class CommandTest {
         assertThat(r.code()).as(r.err()).isEqualTo(ExitCode.DONE);
         assertThat(right.prompts).singleElement().asString().contains("cluster's name, acme,");
         assertThat(r.err()).contains("Site dr becomes the active site.");
-        assertThat(r.out()).contains("2.dr is open and writable after 2.10 s");
+        assertThat(r.out()).contains("the site is active after 2.10 s");
         assertThat(DR.asked).contains("failover false operator fire as operator operator");
 
         for (String wrong : Arrays.asList("acm", "ACME", "acme2", "yes", "y", "", null)) {
@@ -985,8 +988,7 @@ class CommandTest {
         assertThat(asked("storage", "failover", "disk").code()).isEqualTo(ExitCode.USAGE);
         Result r = asked("storage", "failover", "disk", "--yes", "--force", "--reason", "burnt");
         assertThat(r.code()).as(r.err()).isZero();
-        assertThat(r.out())
-                .contains("disk has been lost since", "burnt", FakeNodeApi.JOB.toString());
+        assertThat(r.out()).contains("disk is lost since", "burnt", FakeNodeApi.JOB.toString());
         assertThat(LOCAL.asked)
                 .contains("storage failover disk true operator burnt as operator operator");
         assertThat(
@@ -1048,7 +1050,7 @@ class CommandTest {
     @Test
     void whatIsToEndIsListedAndTakenBack() throws IOException {
         String piece = FakeNodeApi.PIECE.toString();
-        assertThat(asked("expire", piece, "--yes").out()).contains("holdfast undelete PIECE");
+        assertThat(asked("expire", piece, "--yes").out()).contains("holdfast undelete BACKUP");
         assertThat(asked("undelete").out()).contains(piece, "backup of crit", "wrong folder");
         Result r = asked("undelete", piece, "--reason", "needed");
         assertThat(r.out()).contains("Undeleted:", piece);
@@ -1634,7 +1636,7 @@ class CommandTest {
 
     @Test
     void certificatesAreListedAndRenewedWithThePassphrase() throws Exception {
-        assertThat(asked("certificates").out()).contains("node/l1", "ENDS SOON");
+        assertThat(asked("certificates").out()).contains("node/l1", "EXPIRES SOON");
         Path identity = cluster.resolve("operator/identity");
         var before = TlsMaterial.load(identity).chain().get(0);
         Result r =
@@ -1775,7 +1777,7 @@ class CommandTest {
             assertThat(asked("restore", id, "--target", "/t").code()).as(id).isZero();
             Result part = asked("restore", id + ":/home/docs/a", "--target", "/t");
             assertThat(part.code()).as(part.err()).isZero();
-            assertThat(part.err()).contains("piece " + FakeNodeApi.PIECE);
+            assertThat(part.err()).contains("id " + FakeNodeApi.PIECE);
         }
     }
 

@@ -68,7 +68,9 @@ class OfflineCommandTest {
     private static void names(String command, CommandLine line, List<String> into) {
         into.add(command);
         line.getSubcommands()
-                .forEach((name, below) -> names((command + " " + name).strip(), below, into));
+                .values()
+                .forEach(below ->
+                        names((command + " " + below.getCommandName()).strip(), below, into));
     }
 
     /** Nobody runs. A lost promise may have been counted by whoever does not answer. */

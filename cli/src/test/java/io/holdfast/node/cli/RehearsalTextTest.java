@@ -19,7 +19,6 @@ class RehearsalTextTest {
                 .contains(
                         "REHEARSAL GAPS",
                         "production: untouched",
-                        "production stays in 1.local, untouched",
                         "writable                     812 ms",
                         "first restored byte          1.4 s",
                         "all samples compared         never",

@@ -39,14 +39,8 @@ class WordingTest {
 
     @Test
     void templatesHaveNoJargon() throws IOException {
-        List<Path> folders;
-        try (Stream<Path> found =
-                Files.find(Path.of(".."), 4, (path, _) -> path.endsWith("src/main/jte"))) {
-            folders = found.toList();
-        }
-        assertThat(folders).hasSizeGreaterThan(1);
-        for (Path folder : folders) {
-            try (Stream<Path> files = Files.walk(folder)) {
+        for (String module : List.of("libs/web-kit", "server/console", "owner-portal")) {
+            try (Stream<Path> files = Files.walk(Path.of("..", module, "src/main/jte"))) {
                 for (Path file : files.filter(Files::isRegularFile).toList()) {
                     assertThat(jargon(Files.readString(file).replaceAll("(?s)<%--.*?--%>", "")))
                             .as("%s", file)

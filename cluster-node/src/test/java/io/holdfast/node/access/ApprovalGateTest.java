@@ -255,7 +255,7 @@ class ApprovalGateTest {
                                 fixture.view("policy", "day").with("retention", "P60D")),
                         List.of());
         fixture.assertForbidden(
-                () -> fixture.person("bob", "backup-operator").change(undone), "end sooner");
+                () -> fixture.person("bob", "backup-operator").change(undone), "expire sooner");
         waits(() -> ada.change(undone));
         ada.change(new Requests.Changes(undone.put().reversed(), List.of()));
         assertThat(fixture.reached).containsExactly("change by ada");

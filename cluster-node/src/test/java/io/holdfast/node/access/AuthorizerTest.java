@@ -60,7 +60,8 @@ class AuthorizerTest {
                 () -> asia.ls(new Requests.Listing(FakeNodeApi.PIECE, "", false, "crit", null)),
                 "client crit");
         fixture.assertForbidden(
-                () -> as("restore-operator:group=daily").startRestore(restore("crit")), "piece");
+                () -> as("restore-operator:group=daily").startRestore(restore("crit")),
+                "for backup");
     }
 
     @Test

@@ -280,7 +280,7 @@ class OwnerInputServiceTest {
         cluster.set(id("ops"), Map.of("ownersAt", "acme.example"));
         cluster.end(cluster.backup(CRIT, 1), JobState.FAILED, "no");
         assertThat(sentAfter(Duration.ofHours(1))).isEmpty();
-        assertThat(as("ada", desk::chosen).problem()).contains("no more");
+        assertThat(as("ada", desk::chosen).problem()).contains("no longer");
     }
 
     @Test

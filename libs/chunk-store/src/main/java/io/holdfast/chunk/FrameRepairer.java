@@ -234,7 +234,7 @@ public final class FrameRepairer {
                 return complete(session, piece, header, budgets.apply(parsed));
             } catch (StoreException.Full e) {
                 throw new StoreException.Full(
-                        "has no room to put back piece %s of client %s: %s"
+                        "has no space to repair backup %s of client %s: %s"
                                 .formatted(
                                         parsed.record().piece(),
                                         parsed.record().clientName(),

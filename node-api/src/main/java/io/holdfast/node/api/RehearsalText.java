@@ -102,7 +102,7 @@ public final class RehearsalText {
                     line(
                             page,
                             "  %s %-12s %s",
-                            s.problems().isEmpty() ? "intact  " : "BROKEN ",
+                            s.problems().isEmpty() ? "intact " : "BROKEN ",
                             s.client(),
                             shorter(s.dataPiece()));
                     line(

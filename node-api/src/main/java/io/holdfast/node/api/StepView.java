@@ -19,7 +19,7 @@ public record StepView(String name, long millis, String detail) {
             case "open lineage" -> "Open the cluster state for writing";
             case "epoch change" -> "Change the active site";
             case "rewrite map" -> "Use the addresses of this site";
-            case "drain" -> "Let running jobs end: " + detail;
+            case "drain" -> "Let running jobs end" + (detail.isEmpty() ? "" : ": " + detail);
             case "checkpoint" -> "Interrupt the rest: " + detail;
             case "barrier" -> "Wait until the other site has everything";
             case "activate" -> "Wait until it is active";

@@ -249,7 +249,7 @@ class FrameRepairerTest {
         assertThat(readAll(sized(3_000_000))).containsExactlyElementsOf(frames);
         assertThat(here.holds(Frame.id(data))).isFalse();
         assertThatThrownBy(() -> withFree(3_000_000).complete(Frame.id(piece)))
-                .hasMessageContaining("no room to put back piece");
+                .hasMessageContaining("no space to repair backup");
     }
 
     @Test

@@ -21,7 +21,7 @@ public final class SpaceHealthChecks {
     /** Who has sent less than this part of a disk is not what fills it. */
     private static final int LITTLE = 50;
 
-    private static final String SENT_MOST = ". Top senders in the last two weeks: ";
+    private static final String SENT_MOST = ". Sent most within two weeks: ";
 
     /** A client, by its name, that has sent much; the numbers are those of {@link Sender}. */
     public record HeavySender(String client, long bytes, long lately, boolean revoked) {}

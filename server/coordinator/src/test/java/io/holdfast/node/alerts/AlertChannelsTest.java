@@ -315,7 +315,7 @@ class AlertChannelsTest {
                             // The node has hung up.
                         }
                     });
-            fails(mail(server.getLocalPort(), "starttls"), "no end");
+            fails(mail(server.getLocalPort(), "starttls"), "too long");
             limit = Duration.ofMillis(300);
             fails(mail(server.getLocalPort(), "starttls"), "may or may not arrive");
         }

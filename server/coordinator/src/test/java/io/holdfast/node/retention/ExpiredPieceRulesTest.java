@@ -44,7 +44,7 @@ class ExpiredPieceRulesTest {
                 .matches(ExpiredPieceRules::stays)
                 .extracting(ExpiredPieceRules::kind)
                 .asString()
-                .contains("tombstone");
+                .contains("catalog has not recorded");
     }
 
     @Test

@@ -78,7 +78,7 @@ class AdminPageModelsTest {
                                                         null,
                                                         Map.of()))
                                         .toList()));
-        assertThat(page.title()).isEqualTo("1 thing needs somebody");
+        assertThat(page.title()).isEqualTo("1 thing needs attention");
         assertThat(page.routes().orElseThrow())
                 .extracting(AlertsPage.Channel::problem)
                 .containsExactly("", "no secret");

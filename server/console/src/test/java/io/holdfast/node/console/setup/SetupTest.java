@@ -113,7 +113,7 @@ class SetupTest {
                                     List.of(),
                                     List.of());
                         });
-        assertThat(draft.button()).isEqualTo("Save, and let 14 points expire…");
+        assertThat(draft.button()).isEqualTo("Save, and let 14 backups expire…");
         assertThat(draft.command().line())
                 .isEqualTo("holdfast policy set gold --retention 'last 3'");
     }
