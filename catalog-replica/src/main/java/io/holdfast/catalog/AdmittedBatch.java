@@ -10,10 +10,10 @@ import java.util.UUID;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The part of a batch from another database's outbox that the {@link PiecePresenceCheck} lets through.
+ * The part of a replicated outbox batch that has passed the {@link PiecePresenceCheck}.
  *
  * @param entries the beginning of the batch
- * @param aside those among them that cannot be, and why
+ * @param aside those among them that cannot be applied, with the reason
  * @param again entries that were set aside before, and can be applied now
  * @param waiting the entry after them, if it waits
  */

@@ -3,7 +3,7 @@ package io.holdfast.catalog;
 import java.util.Optional;
 import java.util.UUID;
 
-/** What one outbox entry says. */
+/** The change that one outbox entry carries. */
 public sealed interface CatalogChange {
     /** The data piece it is about. */
     UUID piece();
@@ -37,7 +37,7 @@ public sealed interface CatalogChange {
     /** A row that belongs into another catalog than the one it is sent to: it is passed over there. */
     record Elsewhere(UUID piece) implements CatalogChange {}
 
-    /** The row was read back from the record, or from its PIECE frame; it yields to what a receiver knows already. */
+    /** The row was read back from the cluster state, or from its PIECE frame; it yields to what a receiver knows already. */
     record Rebuilt(CatalogRow row) implements CatalogChange {
         @Override
         public UUID piece() {

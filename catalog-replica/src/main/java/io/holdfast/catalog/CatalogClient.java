@@ -40,8 +40,8 @@ import java.util.concurrent.TimeUnit;
 import java.util.function.Supplier;
 
 /**
- * The other end of {@link CatalogService}. Blocking; thread-safe. Every request may be repeated after
- * {@link RemoteException.Unknown}. The channel stays the caller's to shut down.
+ * The gRPC client of {@link CatalogService}. Blocking; thread-safe. Every request may be retried after
+ * {@link RemoteException.Unknown}. The caller owns the channel.
  */
 public final class CatalogClient implements CatalogHistory {
     private static final Duration DEFAULT_DEADLINE = Duration.ofSeconds(30);

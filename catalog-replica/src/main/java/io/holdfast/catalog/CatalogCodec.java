@@ -18,7 +18,7 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.UUID;
 
-/** Between values, messages of catalog.proto, and rows of the tables. Pure. */
+/** Converts between domain values, catalog.proto messages and table rows. Pure. */
 final class CatalogCodec {
     static final String RECORDED = "recorded";
     static final String FORGOTTEN = "forgotten";

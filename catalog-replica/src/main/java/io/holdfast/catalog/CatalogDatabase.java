@@ -36,10 +36,10 @@ import java.util.stream.Stream;
  * what was applied from elsewhere. Thread-safe; one process at a time. Several may be open in a
  * JVM, each with its own application context.
  *
- * <p><b>Writes have one order.</b> Every write begins by updating the one row of table {@code fence},
- * which locks it until the commit: sequence numbers are taken and committed under that lock, so the
- * outbox has no gaps and an entry never becomes visible before an earlier one. The same row holds the
- * highest epoch obeyed; a lower one is refused and a higher one raises it, in the same transaction.
+ * <p><b>Writes have one order.</b> Every write begins by updating the one row of table {@code fence}, which locks it until the
+ * commit: sequence numbers are taken and committed under that lock, so the outbox has no gaps and an entry never becomes visible
+ * before an earlier one. The same row holds the highest epoch accepted; a lower one is refused and a higher one raises it, in the
+ * same transaction.
  *
  * <p><b>Acknowledged means fsynced.</b> A method that writes returns after the commit is on disk.
  * Both databases do that themselves; {@link DurabilityCheck} checks when opening that they are set to. What
@@ -157,7 +157,7 @@ public final class CatalogDatabase implements AutoCloseable {
      * Records a data piece, durably.
      *
      * @return its sequence number in the outbox; 0 when the row had come from another database
-     * @throws CatalogException.StaleEpoch a higher epoch was obeyed
+     * @throws CatalogException.StaleEpoch a higher epoch was accepted
      * @throws CatalogException.Corrupt the piece is recorded with another content
      * @throws CatalogException.Refused a field is longer than its column (SCHEMA.md)
      */
@@ -321,7 +321,7 @@ public final class CatalogDatabase implements AutoCloseable {
                 });
     }
 
-    /** Notes what became of backups, durably; see {@link CatalogHistory}. */
+    /** Durably records backup outcomes; see {@link CatalogHistory}. */
     public AddHistoryReply addHistory(Epoch epoch, AddHistoryRequest news) throws CatalogException {
         HistoryTables.check(news);
         return write(epoch, _ -> tables.history().add(news));

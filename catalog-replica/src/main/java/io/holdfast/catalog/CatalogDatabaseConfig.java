@@ -4,7 +4,7 @@ import java.nio.file.Path;
 import java.time.Duration;
 
 /**
- * Which database holds a catalog.
+ * The connection settings of a catalog database.
  *
  * @param jdbcUrl {@code jdbc:sqlite:PATH} or {@code jdbc:mariadb://HOST:PORT/DATABASE}; what Holdfast
  *     needs of further settings it adds

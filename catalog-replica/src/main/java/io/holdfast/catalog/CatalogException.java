@@ -4,8 +4,8 @@ import io.holdfast.standard.Epoch;
 import java.util.UUID;
 
 /**
- * Why a catalog did not do what it was asked: certainly not done, except where the subtype says
- * otherwise. The message says what happened to which thing, {@link #next()} what to do.
+ * A failed catalog operation, which had no effect unless the subtype says otherwise. The message says what happened to which thing,
+ * {@link #next()} what to do.
  */
 public abstract sealed class CatalogException extends Exception {
     private final String next;
@@ -20,7 +20,7 @@ public abstract sealed class CatalogException extends Exception {
         return next;
     }
 
-    /** Refused: this database has obeyed a higher epoch. */
+    /** Refused: this database has accepted a higher epoch. */
     public static final class StaleEpoch extends CatalogException {
         private final Epoch maxEpoch;
 
@@ -37,7 +37,7 @@ public abstract sealed class CatalogException extends Exception {
             this.maxEpoch = maxEpoch;
         }
 
-        /** The highest epoch obeyed. */
+        /** The highest epoch accepted. */
         public Epoch maxEpoch() {
             return maxEpoch;
         }

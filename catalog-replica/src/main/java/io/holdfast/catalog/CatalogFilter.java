@@ -6,7 +6,7 @@ import java.util.OptionalLong;
 import java.util.UUID;
 
 /**
- * Which data pieces to list; what is empty does not matter.
+ * A filter for listing data pieces. Empty fields match everything.
  *
  * @param client only this client's
  * @param dataPiece only of exactly this source

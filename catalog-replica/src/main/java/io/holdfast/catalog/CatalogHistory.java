@@ -11,8 +11,8 @@ import java.util.List;
 import java.util.Map;
 
 /**
- * What one catalog database knows of the past, as catalog.proto describes it. Every call blocks, and may be repeated.
- * Days are of UTC, counted from 1970.
+ * The backup history in one catalog database, as defined in catalog.proto. Calls block and may be retried. Days are UTC days since
+ * 1970.
  */
 public interface CatalogHistory {
     /** How long a day is. */
@@ -23,10 +23,10 @@ public interface CatalogHistory {
         return Math.floorDiv(epochMicros, DAY_MICROS);
     }
 
-    /** Notes at most {@link CatalogDatabase#MAX_BATCH} of each, durably. What is known already changes nothing. */
+    /** Durably records up to {@link CatalogDatabase#MAX_BATCH} of each. Idempotent. */
     void addHistory(List<HistoryRun> runs, List<StoreFill> fills) throws RemoteException;
 
-    /** Answers one question; the methods below ask them. */
+    /** Runs one history query; the methods below build them. */
     ReadHistoryReply readHistory(ReadHistoryRequest.Builder question) throws RemoteException;
 
     /** Which database this is; reads no table. */

@@ -2,7 +2,7 @@ package io.holdfast.catalog;
 
 import io.holdfast.standard.CatalogRecord;
 
-/** What fits into the columns of SCHEMA.md, in characters. Pure. */
+/** The column lengths of SCHEMA.md, in characters. Pure. */
 final class CatalogLimits {
     static final int REASON = 1024;
     private static final int NAME = 255;

@@ -21,13 +21,11 @@ import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.Consumer;
 
 /**
- * Moves a catalog into another database, SQLite or MariaDB: every row of every table, and its identity, so
- * that the other site goes on where it was. Nobody else may use either database meanwhile. Time grows with the
- * rows, memory does not.
+ * Migrates a catalog to another SQLite or MariaDB database: all rows and its identity, so that replication continues where it was.
+ * Needs exclusive use of both databases. Time is linear in the rows; memory is constant.
  *
- * <p>The copy is one transaction, and is read back and compared before it counts. Then the caller turns to the new
- * database, and the old one gets another identity (SCHEMA.md, rule 5); its rows stay. A move that broke off
- * before the turn may be repeated.
+ * <p>The copy is one transaction, verified by reading it back. The caller then switches to the new database, and the old one keeps
+ * its rows under a new identity (SCHEMA.md, rule 5). A migration interrupted before the switch may be repeated.
  */
 public final class CatalogMigration {
     /** Every table of the schema; one that another refers to stands before it. */

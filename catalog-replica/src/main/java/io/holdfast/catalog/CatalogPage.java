@@ -4,7 +4,7 @@ import java.util.List;
 import java.util.Optional;
 
 /**
- * Some data pieces, newest backup first.
+ * One page of data pieces, newest first.
  *
  * @param pieces by backup time, then piece id, both descending
  * @param next where the next page begins; empty on the last page

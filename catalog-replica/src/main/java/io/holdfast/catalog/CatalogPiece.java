@@ -3,7 +3,7 @@ package io.holdfast.catalog;
 import java.util.Optional;
 
 /**
- * A data piece as it was found.
+ * A data piece returned by a catalog query.
  *
  * @param row the row
  * @param forgotten its tombstone, when it is no longer wanted

@@ -5,7 +5,7 @@ import io.holdfast.standard.CatalogRecord;
 import java.util.UUID;
 
 /**
- * What a catalog keeps of one data piece: the standard's record, and the frame to restore it from.
+ * The catalog entry of one data piece: the standard's record, and the frame to restore it from.
  *
  * @param record the standard's columns; its location is a logical identifier
  * @param header id of the PIECE frame

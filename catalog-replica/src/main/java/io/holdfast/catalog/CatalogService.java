@@ -72,7 +72,7 @@ public final class CatalogService extends CatalogGrpc.CatalogImplBase {
      * A service for one cluster.
      *
      * @param gate whether a piece's frame is durable at this site
-     * @param alarms told of epochs that nobody can have
+     * @param alarms notified of epochs that nobody can have
      */
     public CatalogService(
             CatalogDatabase database,

@@ -7,12 +7,12 @@ import java.util.Optional;
 import java.util.UUID;
 
 /**
- * Which database this is, and how far it has got.
+ * The identity and replication progress of a catalog database.
  *
  * @param database its incarnation: made with the database, never changed, never shared
  * @param firstSeq oldest outbox entry that is still there; {@code lastSeq + 1} for none
  * @param lastSeq newest durable outbox entry; 0 for none
- * @param maxEpoch highest epoch obeyed by a write; empty before the first
+ * @param maxEpoch highest epoch accepted by a write; empty before the first
  * @param pieces rows that are not forgotten
  * @param applied what was applied from other databases, by their incarnation
  * @param aside entries of other databases that were passed over and still wait; of each database the oldest {@value
@@ -28,7 +28,7 @@ public record CatalogStatus(
         Map<UUID, Cursor> applied,
         List<DeferredChange> aside,
         String product) {
-    /** Of one database, so many entries that are set aside are told. */
+    /** The maximum number of deferred entries that are reported per database. */
     public static final int MOST_ASIDE = 100;
 
     /** Copies map and list. */

@@ -9,9 +9,8 @@ import java.nio.file.StandardOpenOption;
 import org.jspecify.annotations.Nullable;
 
 /**
- * One process has an embedded catalog, and opens it once: what it knows of the outbox's end is in its
- * memory. SQLite itself would let others write. Held by the operating system, so it ends with the
- * process.
+ * An exclusive lock on an embedded catalog. The outbox's end is cached in memory, so only one instance may write, which SQLite does
+ * not enforce. The operating system releases the lock when the process exits.
  */
 final class DatabaseLock implements AutoCloseable {
     private final @Nullable FileChannel channel;

@@ -15,8 +15,7 @@ import org.sqlite.SQLiteErrorCode;
 import org.sqlite.SQLiteException;
 
 /**
- * Checks that the database has a commit on disk when it returns. Both databases do so themselves as long as they are set
- * to; here it is asked, not believed:
+ * Checks that the database has a commit on disk when it returns. Both databases do so when configured as follows:
  *
  * <ul>
  *   <li><b>MariaDB</b>: innodb_flush_log_at_trx_commit is 1.

@@ -6,8 +6,7 @@ import java.util.HexFormat;
 import java.util.UUID;
 
 /**
- * The last piece of a page: the next page holds what comes after it. It stays right while pieces
- * are added and forgotten.
+ * A pagination cursor: the last piece of a page. Stays valid while pieces are added and removed.
  *
  * @param backupTimeMicros epoch microseconds
  * @param piece breaks ties

@@ -12,8 +12,8 @@ import java.util.concurrent.ConcurrentHashMap;
 import org.jspecify.annotations.Nullable;
 
 /**
- * How many pieces each client has in one database, and its newest. All are counted when somebody first asks; afterwards
- * only those of the clients that were written to. Thread-safe.
+ * Caches each client's piece count and newest piece in one database. The first query counts all clients; later ones recount only
+ * those that changed. Thread-safe.
  */
 final class PieceCounts {
     /** So many questions cost about as much as the one about all clients. */

@@ -4,7 +4,7 @@ import io.holdfast.standard.Epoch;
 import java.util.UUID;
 
 /**
- * The decision that a data piece is no longer wanted. The row stays, and is listed no more.
+ * Marks a data piece as deleted. Its row is kept but no longer listed.
  *
  * @param piece whose
  * @param reason for people

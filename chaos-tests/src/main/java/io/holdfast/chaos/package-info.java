@@ -1,9 +1,9 @@
 /**
- * The cluster seen from outside: the drill, workloads, faults and checkers.
+ * Black-box testing of a cluster: the site-loss drill, workloads, fault injection and checkers.
  *
- * <p>{@code compare} and {@code workload} share no code with the product, so that a bug there cannot
- * hide itself here. {@code fault} breaks machines: signals, full disks, power loss, flipped bits, cut
- * links. {@code cluster} runs clusters of real processes, and breaks them. {@code drill} is the script of the site-loss drill; it uses the commands a person would type. {@code bench} measures; {@code ops/bench} starts it.
+ * <p>{@code compare} and {@code workload} share no code with the product, so a product bug cannot mask itself. {@code fault}
+ * injects signals, full disks, power loss, bit flips and network partitions. {@code cluster} runs clusters of real processes.
+ * {@code drill} scripts the site-loss drill with ordinary commands. Benchmarks are test code, run by {@code ops/bench}.
  */
 @NullMarked
 package io.holdfast.chaos;

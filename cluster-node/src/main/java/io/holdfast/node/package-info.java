@@ -1,3 +1,4 @@
+/** The server process: assembly, API services, authorization, audit and recovery. Start at {@code server.NodeServer}. */
 @NullMarked
 package io.holdfast.node;
 

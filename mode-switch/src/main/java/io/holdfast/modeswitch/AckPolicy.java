@@ -2,9 +2,9 @@ package io.holdfast.modeswitch;
 
 import io.holdfast.standard.FormatException;
 
-/** What becomes of a write that cannot be PROTECTED. One for the whole cluster. */
+/** The cluster-wide policy for writes that cannot be PROTECTED. */
 public enum AckPolicy {
-    /** It is acknowledged UNPROTECTED, once the record says that replication is ASYNC. */
+    /** It is acknowledged UNPROTECTED, once the cluster state says that replication is ASYNC. */
     AVAILABILITY("availability"),
     /** It is not acknowledged: refused before it is done, or its outcome is unknown. */
     PROTECTION("protection");
@@ -15,7 +15,7 @@ public enum AckPolicy {
         this.word = word;
     }
 
-    /** As it stands in commands and on screens. */
+    /** As it appears in commands and on screens. */
     public String word() {
         return word;
     }

@@ -14,10 +14,7 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.stream.Collectors;
 
-/**
- * The resolver's input: the Replication rows and the clients' addresses. An immutable value; each
- * question takes the same time however many rows and clients there are.
- */
+/** The resolver's input: the Replication rows and the clients' addresses. Immutable; lookups take constant time. */
 public final class AddressMap {
     private final List<ReplicationResource> rows;
     private final List<ClientAddress> clients;

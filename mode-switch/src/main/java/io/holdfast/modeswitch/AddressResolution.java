@@ -21,7 +21,7 @@ public sealed interface AddressResolution {
     /**
      * Certainly not to be dialled: an address has no mapping.
      *
-     * @param address the address, as it stands in the identifier
+     * @param address the address, as it appears in the identifier
      * @param message what happened, to which address, and what to do
      */
     record Refused(String address, String message) implements AddressResolution {}

@@ -13,8 +13,8 @@ import java.util.OptionalInt;
 import java.util.TreeSet;
 
 /**
- * Resolves logical identifiers, which always name addresses of the local site, to the physical ones to dial now. Pure; rows are never
- * rewritten, so coming home is only another {@link EndpointPlacement}.
+ * Resolves logical identifiers, which always name addresses of the local site, to the physical ones to dial now. Pure; rows are
+ * never rewritten, so a failback is only another {@link EndpointPlacement}.
  *
  * <p>Addresses stand in three places and nowhere else; the rest is carried over untouched:
  *

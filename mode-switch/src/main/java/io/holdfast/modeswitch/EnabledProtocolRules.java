@@ -7,7 +7,7 @@ import java.util.Set;
 /**
  * The enabled rules of the protocol; only tests disable one.
  *
- * @param removed those that do not
+ * @param removed the disabled rules
  */
 record EnabledProtocolRules(Set<ProtocolRule> removed) {
     static final EnabledProtocolRules ALL =

@@ -40,7 +40,7 @@ public record FailoverProfile(
 
     /** What an automatic failover asks of the data ({@code auto-failover-requires}). */
     public enum Requires {
-        /** The record suffices; Raft has it. */
+        /** The cluster state suffices; Raft has it. */
         METADATA("metadata"),
         /** In SYNC, and every completed backup is DR_PROTECTED. */
         PROTECTED_BACKUPS("protected-backups");
@@ -51,7 +51,7 @@ public record FailoverProfile(
             this.word = word;
         }
 
-        /** As it stands in configuration. */
+        /** As it appears in configuration. */
         public String word() {
             return word;
         }

@@ -5,15 +5,15 @@ import io.holdfast.standard.Site;
 import java.util.Optional;
 import java.util.Set;
 
-/** T9 and T10: a member that has been overtaken stops, archives, and joins the others. */
+/** Transitions T9 and T10: a member with a superseded epoch stops, archives its log, and rejoins. */
 final class FencePhase {
     private FencePhase() {}
 
     /**
      * T9, or only taking note where nothing is commanded.
      *
-     * @param by who says so. What an own member has promised may be for the own site's planned move: then
-     *     the record of this lineage decides who goes on, so it stays open
+     * @param by who says so. What an own member has promised may be for the own site's switchover: then the record of this lineage
+     *     decides who goes on, so it stays open
      */
     static void higher(SiteStateBuilder d, Epoch other, String by) {
         d.seen = SiteStateBuilder.max(d.seen, other);
@@ -35,8 +35,8 @@ final class FencePhase {
     }
 
     /**
-     * T4 at once: the other site's epoch is promised on disk, and this site was active below it. Its log
-     * stays open: the EpochChange of its own planned move may stand in it, which the other site needs.
+     * T4 at once: the other site's epoch is promised on disk, and this site was active below it. Its log stays open: the
+     * EpochChange of its own switchover may stand in it, which the other site needs.
      */
     static void overtaken(SiteStateBuilder d) {
         fence(d, d.promise);

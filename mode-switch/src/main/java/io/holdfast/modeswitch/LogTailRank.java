@@ -9,11 +9,11 @@ import java.util.Optional;
 import java.util.function.Function;
 
 /**
- * The sort key of the log tails that a promotion reads; the {@linkplain #newest newest} seeds the new lineage. A log counts only when it
- * is whole: when the EpochChange that opened its lineage is in it, on disk. The lineage with the newest epoch that any of its readers
- * knows to be committed wins, whatever the logs of others hold: what was protected before that epoch is in it, and what was protected
- * since is in no other. In P3 that may be an older lineage, which went on while a fork of it failed. Within a lineage the highest term,
- * then the longest log wins, as in Raft.
+ * The sort key of the log tails that a promotion reads; the {@linkplain #newest newest} seeds the new lineage. A log qualifies only
+ * if it durably contains the EpochChange that opened its lineage. The lineage with the newest epoch known to be committed wins,
+ * whatever other logs hold: it contains everything protected before that epoch, and no other contains what was protected since. In
+ * P3 this may be an older lineage that continued while its fork failed. Within a lineage, the highest term and then the longest log
+ * wins, as in Raft.
  *
  * @param lineage epoch at which the log's lineage was opened
  * @param known newest epoch of that lineage that its member has applied, or has joined

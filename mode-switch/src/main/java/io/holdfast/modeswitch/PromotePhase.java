@@ -8,7 +8,7 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.TreeSet;
 
-/** T5 to T7: a site promotes itself in a lineage of its own, sealed by its members' promises. */
+/** Transitions T5 to T7: a site collects its members' epoch promises and promotes itself in a new lineage. */
 final class PromotePhase {
     /** How long more promises are waited for when the logs read so far are too few, milliseconds. */
     private static final long MORE_LOGS_MILLIS = 5_000;
@@ -93,8 +93,8 @@ final class PromotePhase {
      * The epoch of a fork. In P3 it leaves out the next number: an EpochChange in the old lineage may
      * have taken that one for this site, and stand, not yet applied, in a log that the fork is seeded with.
      *
-     * <p>Where this site was the active one, a member that is down may have promised the other site's next epoch, for
-     * a planned move. The fork goes above that: else the member would fence it on its return, for an epoch that nobody opens.
+     * <p>Where this site was the active one, a member that is down may have promised the other site's next epoch, for a switchover.
+     * The fork goes above that: else the member would fence it on its return, for an epoch that nobody opens.
      */
     private static Epoch forkEpoch(SiteStateBuilder d) {
         Epoch next = d.next(d.config.site());
@@ -214,7 +214,7 @@ final class PromotePhase {
         }
     }
 
-    /** Of a planned move only for now: the other site has handed over, and waits. */
+    /** Of a switchover only for now: the other site has handed over, and waits. */
     static void giveUp(SiteStateBuilder d, String why) {
         Attempt current = d.attempt.orElseThrow();
         if (current.kind() == EpochChangeKind.PLANNED && d.rules.has(ProtocolRule.FINISH_MOVE)) {

@@ -1,9 +1,8 @@
 package io.holdfast.modeswitch;
 
 /**
- * The clauses of the protocol that the simulation removes one at a time, to see each of them missed.
- * Those of {@link SiteStateMachine} and {@link SiteAckTracker} are switched here; those of a shell (agents,
- * storage) are removed by the simulated shell.
+ * The protocol rules that the simulation disables one at a time, to show that each is necessary. Rules of {@link SiteStateMachine}
+ * and {@link SiteAckTracker} are switched here; those of agents and storage are disabled in their simulated counterparts.
  */
 enum ProtocolRule {
     /** An epoch names the site that owns it, so that two sites never choose the same. */
@@ -24,19 +23,19 @@ enum ProtocolRule {
     READ_QUORUM,
     /** Once promised, a member acknowledges nothing below. */
     SEAL,
-    /** A planned move waits until the other site has everything. */
+    /** A switchover waits until the other site has everything. */
     BARRIER_BEFORE_HANDOVER,
-    /** A planned move has every own member's promise before its EpochChange. */
+    /** A switchover has every own member's promise before its EpochChange. */
     SEAL_BEFORE_HANDOVER,
-    /** The record refuses a planned move's EpochChange while a backup is not at the other site. */
+    /** The cluster state refuses a switchover's EpochChange while a backup is not at the other site. */
     HANDOVER_DRAINED,
-    /** Who promotes its site for a planned move goes on with it after a crash. */
+    /** Who promotes its site for a switchover goes on with it after a crash. */
     FINISH_MOVE,
-    /** A planned move that does not get into the record is taken back through the record. */
+    /** A switchover that does not get into the cluster state is taken back through the cluster state. */
     TAKE_BACK,
-    /** A planned move names a coordinator that has joined the present epoch. */
+    /** A switchover names a coordinator that has joined the present epoch. */
     COORDINATOR_FOLLOWS,
-    /** A site that promotes itself again goes above the epoch of a planned move that it may have begun. */
+    /** A site that promotes itself again goes above the epoch of a switchover that it may have begun. */
     FORK_ABOVE_MOVE,
     /** What only this member has is archived before it joins another lineage. */
     ARCHIVE_DIVERGENT,
@@ -44,15 +43,15 @@ enum ProtocolRule {
     COMMIT_BEFORE_UNPROTECTED,
     /** SYNC only once the other site has what stood when CATCHUP began (R2). */
     CATCHUP_BARRIER,
-    /** SYNC only when it has been level for stableMillis (R2). */
+    /** SYNC only when it has been caught up for stableMillis (R2). */
     CATCHUP_STABLE,
-    /** A planned move begins from SYNC only (T8). */
+    /** A switchover begins from SYNC only (T8). */
     MOVE_FROM_SYNC,
     /** A failover while the other site answers has to be forced (T5). */
     FORCE_NEEDED,
     /** A site that knows of a higher epoch is promoted by force only (T5f). */
     FORCE_FENCED,
-    /** A planned move past its barrier is taken back by force only (T8f). */
+    /** A switchover past its barrier is taken back by force only (T8f). */
     FORCE_AFTER_BARRIER,
     /** P3: a fork while Raft still has a leader has to be forced. */
     FORCE_BESIDE_LEADER,

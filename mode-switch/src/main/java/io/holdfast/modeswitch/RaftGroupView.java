@@ -20,8 +20,7 @@ import java.util.Set;
  * @param heard member to {@code upMillis} of the first tick after its last sign of life; more than
  *     {@code upMillis} until that tick
  * @param question number of the last question to the witness
- * @param backupsProtected whether the applied record says SYNC, and that every completed backup is
- *     DR_PROTECTED
+ * @param backupsProtected whether the applied cluster state says SYNC, and that every completed backup is DR_PROTECTED
  */
 public record RaftGroupView(
         boolean stretched,

@@ -1,6 +1,6 @@
 package io.holdfast.modeswitch;
 
-/** R1 and R2: how the active site stands to the passive one. */
+/** Transitions R1 and R2: changes in the state of replication to the passive site. */
 final class ReplicationPhase {
     private ReplicationPhase() {}
 

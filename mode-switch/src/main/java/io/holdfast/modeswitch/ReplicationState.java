@@ -1,6 +1,6 @@
 package io.holdfast.modeswitch;
 
-/** How the active site stands to the passive one (R1 and R2 of {@link SiteMachine}). */
+/** The state of replication from the active site to the passive one (transitions R1 and R2). */
 public enum ReplicationState {
     /** Writes are acknowledged PROTECTED. */
     SYNC,
@@ -8,6 +8,6 @@ public enum ReplicationState {
     ASYNC_WAIT,
     /** Writes are acknowledged UNPROTECTED: the RPO is at risk. */
     ASYNC,
-    /** The peer is back and draws level. */
+    /** The peer is back and catching up. */
     CATCHUP
 }

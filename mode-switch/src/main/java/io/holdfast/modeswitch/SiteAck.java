@@ -4,7 +4,7 @@ import io.holdfast.standard.Epoch;
 import java.util.UUID;
 
 /**
- * A member's word that it has applied, hence has on disk, everything up to an index.
+ * A member's acknowledgement that it has applied, and therefore persisted, the log up to an index.
  *
  * @param lineage of the log
  * @param epoch of the state that was applied

@@ -11,8 +11,8 @@ import java.util.UUID;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Decides what survives the loss of either site: the leader keeps one for its lineage and epoch, and
- * enters every {@link SiteAck}. No clock, no thread, no I/O; guarded by its own monitor.
+ * Computes which log entries survive the loss of either site. The leader keeps one per lineage and epoch, and feeds it every
+ * {@link SiteAck}. No clock, threads or I/O; guarded by its own monitor.
  *
  * <p>An index is protected when {@code quorum} members of the other site, and with the leader a quorum
  * of its own, have acknowledged it. The own quorum matters when the other site is silent and the
@@ -21,15 +21,13 @@ import org.jspecify.annotations.Nullable;
  *
  * <ul>
  *   <li>it is one of those sites' members;
- *   <li>its storage has passed its barrier: it has everything that the leader's log held when the leader
- *       first heard of it. Without the barrier a promotion could read it instead of a member that holds
- *       a protected entry;
- *   <li>no other storage of the same member may be the living one. A member that shows up with another
- *       incarnation has lost its storage, or its lost one is heard late: incarnations have no order.
- *       Neither counts, at once, until one acknowledges an entry that was appended after that moment,
- *       which no lost storage can. The others are then retired. Where nobody writes, the leader has to
- *       append something: {@link #waitsForEntry};
- *   <li>it has promised no higher epoch: such a member belongs to another future.
+ *   <li>its storage has passed its barrier: it has everything that the leader's log held when the leader first heard of it. Without
+ *       the barrier a promotion could read it instead of a member that holds a protected entry;
+ *   <li>no other storage of the same member may be the current one. A member that shows up with another incarnation has lost its
+ *       storage, or its lost one is heard late: incarnations have no order. Neither counts, at once, until one acknowledges an
+ *       entry that was appended after that moment, which no lost storage can. The others are then retired. Where nobody writes, the
+ *       leader has to append something: {@link #waitsForEntry};
+ *   <li>it has promised no higher epoch: such a member is joining another lineage.
  * </ul>
  *
  * <p>So every member begins behind a barrier, and {@link #admit} is for those known to be whole: the
@@ -79,7 +77,7 @@ public final class SiteAckTracker {
     }
 
     /**
-     * How a member stands.
+     * A member's acknowledgement status.
      *
      * @param node the member
      * @param incarnation of its storage, as last heard
@@ -91,7 +89,7 @@ public final class SiteAckTracker {
             String node, UUID incarnation, long index, boolean admitted, boolean counts) {}
 
     /**
-     * An empty book that asks the other site only, for a site of one member.
+     * An empty tracker that asks the other site only, for a site of one member.
      *
      * @param lineage whose log is acknowledged
      * @param epoch of the leader; acknowledgements from members that promised more do not count
@@ -103,7 +101,7 @@ public final class SiteAckTracker {
     }
 
     /**
-     * An empty book.
+     * An empty tracker.
      *
      * @param own the other members of the leader's own site
      * @param ownQuorum how many of them must have an entry: one less than the site's quorum, since

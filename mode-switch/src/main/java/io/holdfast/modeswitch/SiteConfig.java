@@ -7,7 +7,7 @@ import java.util.Set;
 import java.util.TreeSet;
 
 /**
- * What a member's machine is told at its start, and again when a site is added or removed.
+ * The configuration of a member's site state machine, set at startup and when a site is added or removed.
  *
  * @param site its own site
  * @param self its member id, {@code node#incarnation}
@@ -15,7 +15,7 @@ import java.util.TreeSet;
  *     those of the local site
  * @param peerMembers the members of the other site, 1 to 3; none while there is one site. For the witness: those of the DR site
  * @param degradeMillis silence of the peer after which SYNC is left, milliseconds
- * @param stableMillis how long CATCHUP must have drawn level before SYNC, milliseconds
+ * @param stableMillis how long CATCHUP must have been caught up before SYNC, milliseconds
  * @param attemptMillis how long a promotion may wait for promises, milliseconds
  * @param profile who decides that a site is lost
  * @param revision of the MBR that names these members

@@ -5,11 +5,11 @@ import io.holdfast.standard.Site;
 import java.util.Set;
 
 /**
- * What the shell has to do, in the order of the decision, each finished before the next begins: what is
- * persisted stands before what is announced, so a crash between two effects announces nothing untrue.
+ * An action that the site state machine requests. The caller executes them sequentially, in order. Persisting precedes announcing,
+ * so a crash between two effects never announces something untrue.
  */
 public sealed interface SiteEffect {
-    /** Make the promise durable (file and folder), then tell {@code PromiseDurable} of oneself. */
+    /** Make the promise durable (file and folder), then report {@code PromiseDurable} of oneself. */
     record PersistPromise(Epoch epoch, String candidate) implements SiteEffect {}
 
     /**
@@ -24,7 +24,7 @@ public sealed interface SiteEffect {
     /** Send no SiteAck for lineages below this epoch any more. */
     record CloseAckGate(Epoch epoch) implements SiteEffect {}
 
-    /** Ask the members of both sites what they know, again and again while in AWAIT_CONFIRM. */
+    /** Ask the members of both sites what they know, repeatedly while in AWAIT_CONFIRM. */
     record AskConfirmation(Set<String> members, long round) implements SiteEffect {}
 
     /** Answer a member's question. */
@@ -32,7 +32,7 @@ public sealed interface SiteEffect {
             String member, Epoch promise, SiteRole role, Epoch epoch, Epoch lineage, long round)
             implements SiteEffect {}
 
-    /** Ask own members for their promise, again and again until the attempt ends. */
+    /** Ask own members for their promise, repeatedly until the attempt ends. */
     record AskPromises(Set<String> members, Epoch epoch) implements SiteEffect {}
 
     /** Tell the candidate that the promise is durable here. */
@@ -42,8 +42,8 @@ public sealed interface SiteEffect {
     record RefusePromise(String candidate, Epoch promise) implements SiteEffect {}
 
     /**
-     * Read the whole logs of these members, which have promised, and tell {@code TailsRead}. Of each member
-     * the log of the lineage that it stands in, or the newest that it has whole, see {@link LogTailRank}.
+     * Read the whole logs of these members, which have promised, and report {@code TailsRead}. Of each member the log of the
+     * lineage that it stands in, or the newest that it has whole, see {@link LogTailRank}.
      */
     record ReadTails(Epoch epoch, Set<String> members) implements SiteEffect {}
 
@@ -53,7 +53,7 @@ public sealed interface SiteEffect {
      */
     record CloseLineage(Epoch but) implements SiteEffect {}
 
-    /** Create the Raft group of this epoch on the own members, then tell {@code LineageOpen}. */
+    /** Create the Raft group of this epoch on the own members, then report {@code LineageOpen}. */
     record OpenLineage(Epoch epoch) implements SiteEffect {}
 
     /**
@@ -63,7 +63,7 @@ public sealed interface SiteEffect {
     record SeedLineage(Epoch epoch) implements SiteEffect {}
 
     /**
-     * Commit EpochChange and RewriteMap, then tell {@code EpochChangeCommitted}.
+     * Commit EpochChange and RewriteMap, then report {@code EpochChangeCommitted}.
      *
      * @param epoch the new epoch
      * @param parent epoch of the lineage that it forks from
@@ -105,16 +105,16 @@ public sealed interface SiteEffect {
     /** End them; what runs is aborted. */
     record StopServices() implements SiteEffect {}
 
-    /** Commit SwitchPrepare and admit no job; let running ones end; then tell {@code Drained}. */
+    /** Commit SwitchPrepare and admit no job; let running ones end; then report {@code Drained}. */
     record Drain(Epoch epoch) implements SiteEffect {}
 
-    /** Wait until the other site has everything; tell {@code BarrierReached} or the timeout. */
+    /** Wait until the other site has everything; report {@code BarrierReached} or the timeout. */
     record AwaitBarrier(Epoch epoch) implements SiteEffect {}
 
     /**
-     * Commit an EpochChange that names this site again, in the lineage that a planned move was to leave, on
-     * condition that {@code parent} is still the record's epoch. So the record decides which site goes on.
-     * {@code SwitchoverApplied} tells what it says; asked for again and again until then.
+     * Commit an EpochChange that names this site again, in the lineage that a switchover was to leave, on condition that
+     * {@code parent} is still the cluster state's epoch. So the cluster state decides which site goes on. {@code SwitchoverApplied}
+     * tells what it says; asked for repeatedly until then.
      *
      * @param epoch the new epoch
      * @param parent epoch of the lineage
@@ -125,7 +125,7 @@ public sealed interface SiteEffect {
     /** Commit SwitchAbort and admit jobs again, in the same epoch. */
     record AbortDrain(Epoch epoch) implements SiteEffect {}
 
-    /** Archive and report what only this member has, then tell {@code ReconcileDone}. */
+    /** Archive and report what only this member has, then report {@code ReconcileDone}. */
     record BeginReconcile(Epoch epoch) implements SiteEffect {}
 
     /**
@@ -137,13 +137,13 @@ public sealed interface SiteEffect {
      */
     record JoinLineage(Epoch epoch, Epoch lineage) implements SiteEffect {}
 
-    /** Commit this replication state, then tell {@code ReplicationCommitted}. */
+    /** Commit this replication state, then report {@code ReplicationCommitted}. */
     record CommitReplication(ReplicationState state) implements SiteEffect {}
 
     /** From now on UNPROTECTED acknowledgements are allowed. */
     record AllowUnprotectedAcks() implements SiteEffect {}
 
-    /** Capture the indexes that CATCHUP has to pass, then tell {@code CaughtUp} when it has. */
+    /** Capture the indexes that CATCHUP has to pass, then report {@code CaughtUp} when it has. */
     record CaptureBarrier() implements SiteEffect {}
 
     /** Tell the operator why not. Certainly nothing was done. */

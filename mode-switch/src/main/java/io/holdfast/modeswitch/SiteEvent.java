@@ -4,10 +4,10 @@ import io.holdfast.standard.Epoch;
 import java.util.List;
 import java.util.Set;
 
-/** What a member's machine is told. The shell translates the world into these. */
+/** An input to a member's site state machine. */
 public sealed interface SiteEvent {
     /**
-     * What the disk says, first of all events.
+     * The persisted state at startup; always the first event.
      *
      * @param role durable role: ACTIVE, STANDBY, SEALING, FENCED or WITNESS ({@code init} wrote ACTIVE at
      *     local)
@@ -60,8 +60,8 @@ public sealed interface SiteEvent {
     /** What a member of the other site said when the operator's command asked it. */
     record Sight(String member, SiteRole role, Epoch epoch) {
         /**
-         * Whether a planned move out of this epoch may name it as coordinator. One that stands by in an older
-         * epoch follows no log that would tell it so, and once the move has begun nobody is active whom it could join.
+         * Whether a switchover out of this epoch may name it as coordinator. One that stands by in an older epoch follows no log
+         * that would tell it so, and once the move has begun nobody is active whom it could join.
          */
         public boolean standsByIn(Epoch active) {
             return role == SiteRole.STANDBY && epoch.equals(active);
@@ -98,7 +98,7 @@ public sealed interface SiteEvent {
             this(epoch, members, members, newest);
         }
 
-        /** In P2, where only a planned move's EpochChange can stand there, and names this attempt. */
+        /** In P2, where only a switchover's EpochChange can stand there, and names this attempt. */
         public TailsRead(Epoch epoch, Set<String> members) {
             this(epoch, members, new Epoch(0, epoch.site()));
         }
@@ -111,8 +111,8 @@ public sealed interface SiteEvent {
     record EpochChangeCommitted(Epoch epoch) implements SiteEvent {}
 
     /**
-     * The EpochChange of a planned move ends the lineage that this member works with, and is applied here;
-     * this member may be the one to promote. Told again and again while the machine's epoch is below.
+     * The EpochChange of a switchover ends the lineage that this member works with, and is applied here; this member may be the one
+     * to promote. Told repeatedly while the machine's epoch is below.
      */
     record SwitchoverApplied(Epoch epoch, String coordinator) implements SiteEvent {}
 
@@ -137,14 +137,14 @@ public sealed interface SiteEvent {
     /** The other site has everything up to the end of draining. */
     record BarrierReached() implements SiteEvent {}
 
-    /** It took too long. */
+    /** The other site did not catch up in time. */
     record BarrierTimeout() implements SiteEvent {}
 
     /**
-     * Somebody obeys a higher epoch than ours.
+     * A peer has accepted a higher epoch than ours.
      *
-     * @param by who says so. Only a member is believed: an agent or a storage may be stolen, and one
-     *     invented epoch would stop the cluster for ever
+     * @param by the source. Only members are trusted: an agent or storage may be compromised, and one forged epoch would stop the
+     *     cluster permanently
      */
     record HigherEpochSeen(String by, Epoch epoch) implements SiteEvent {}
 
@@ -189,11 +189,11 @@ public sealed interface SiteEvent {
     /** An EpochChange was applied here, in the lineage that this member belongs to. */
     record EpochApplied(Epoch epoch, String coordinator) implements SiteEvent {}
 
-    /** What the applied record says about automatic failover. */
+    /** What the applied cluster state says about automatic failover. */
     record AutoFailover(boolean on, FailoverProfile.Requires requires) implements SiteEvent {}
 
     /**
-     * What the applied record says about the data.
+     * What the applied cluster state says about the data.
      *
      * @param backupsProtected whether ReplState is SYNC and every completed backup is DR_PROTECTED
      */

@@ -1,19 +1,19 @@
 package io.holdfast.modeswitch;
 
-/** What a site, as one of its members sees it, may do. */
+/** The role of a site as one of its members sees it, which determines what it may do. */
 public enum SiteRole {
     /** The durable role and promise have not been read yet. */
     BOOT,
     /**
-     * Was active before it went down; asks whether it still is. Commands nobody. In P3 also every
-     * member of the active site that does not lead, or has lost its majority.
+     * Was active before it went down, and awaits confirmation that it still is; issues no commands. In P3, also any member of the
+     * active site that is not the leader or has lost its majority.
      */
     AWAIT_CONFIRM,
-    /** Receives what the other site does. */
+    /** Replicates from the active site. */
     STANDBY,
     /** Owns the epoch: schedules, commands agents, collects garbage. */
     ACTIVE,
-    /** Active, but admits no job any more: a planned move is under way. */
+    /** Active, but admits no job any more: a switchover is in progress. */
     DRAINING,
     /** Collects promises for a new epoch of its own. */
     SEALING,

@@ -10,8 +10,8 @@ import java.util.TreeMap;
 import java.util.TreeSet;
 
 /**
- * Everything that a member's machine remembers. Only {@code role}, {@code epoch}, {@code lineage}, {@code
- * promise} and {@code promisedTo} are durable, by the effects that say so; the rest is lost in a crash.
+ * The state of a member's site state machine. Only {@code role}, {@code epoch}, {@code lineage}, {@code promise} and
+ * {@code promisedTo} are durable, by the effects that say so; the rest is lost in a crash.
  *
  * @param config who the members are, and the times
  * @param role what it may do
@@ -22,7 +22,7 @@ import java.util.TreeSet;
  * @param seen highest epoch or promise heard of anywhere, never below {@code promise}
  * @param round number of this start
  * @param confirmations members of both sites that confirmed in this round
- * @param attempt the promotion or planned move under way
+ * @param attempt the promotion or switchover in progress
  * @param replication how the peer follows, while ACTIVE or DRAINING
  * @param caughtUp whether CATCHUP has passed its barrier
  * @param silentMillis how long the peer has not answered in time
@@ -56,7 +56,7 @@ public record SiteState(
     }
 
     /**
-     * A change of epoch under way.
+     * A change of epoch in progress.
      *
      * @param epoch the new one
      * @param kind what it comes from
@@ -119,7 +119,7 @@ public record SiteState(
         TAKEOVER,
         /** Running jobs end (DRAINING). */
         JOBS,
-        /** The other site draws level (DRAINING). */
+        /** The other site is catching up (DRAINING). */
         BARRIER,
         /** Own members promise; from here on there is no way back (DRAINING). */
         SEAL,

@@ -13,7 +13,7 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.TreeSet;
 
-/** The state during one step of {@link SiteStateMachine}, with the moves that its phases share. */
+/** The mutable state during one step of {@link SiteStateMachine}, with the operations that its phases share. */
 final class SiteStateBuilder {
     private static final Map<SiteRole, Set<SiteRole>> EDGES = edges();
 
@@ -130,7 +130,7 @@ final class SiteStateBuilder {
         ReplicationPhase.begin(this);
     }
 
-    /** The epoch that follows, for this site or, in a planned move, for the other. */
+    /** The epoch that follows, for this site or, in a switchover, for the other. */
     Epoch next(Site owner) {
         return max(seen, promise)
                 .successor(rules.has(ProtocolRule.EPOCH_CARRIES_SITE) ? owner : Site.LOCAL);

@@ -1,10 +1,9 @@
 package io.holdfast.modeswitch;
 
 /**
- * The site state machine, as one member of a site, or the witness, runs it: {@code
- * step(state, event)} gives the next state and the effects, in the order in which the shell must finish
- * them. It names no clock, thread, file or socket. The state is the shell's to keep; two events must not
- * be stepped at once. What each phase does stands in its own class.
+ * The state machine that decides a site's role, run by each member and the witness. {@code step(state, event)} returns the next
+ * state and the effects, which the caller (the "shell") must execute in order. It uses no clock, thread, file or socket. The caller
+ * keeps the state and must serialize events. Each phase has its own class.
  *
  * <table>
  * <caption>Transitions of P2, and of P3 where a lineage has one site's voters only; e is the own epoch,
@@ -103,7 +102,8 @@ package io.holdfast.modeswitch;
  *     already</td></tr>
  * </table>
  *
- * <p>How sites come and go: {@link TopologyChanges}. What a storage node does: {@link StorageNodePhase}. The reasons are in {@code DESIGN.md}, and each clause in {@link ProtocolRule}.
+ * <p>See {@link TopologyChanges} for adding and removing sites, {@link StorageNodePhase} for storage nodes, {@code DESIGN.md} for
+ * design decisions, and {@link ProtocolRule} for the individual rules.
  */
 public final class SiteStateMachine {
     private SiteStateMachine() {}

@@ -6,7 +6,7 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.TreeSet;
 
-/** T1 to T4: a member starts, and asks whether it still is what it was, or was about to be. */
+/** Transitions T1 to T4: a starting member confirms its stored or pending role with the others. */
 final class StartPhase {
     private StartPhase() {}
 

@@ -1,8 +1,8 @@
 package io.holdfast.modeswitch;
 
 /**
- * All that a storage node does: it is STANDBY at either site, and listens to the lineage of the newest epoch that a member is
- * ACTIVE in. Nobody counts its promise, its vote or its acknowledgement, so it has nothing to confirm, seal or hand over.
+ * The transitions of a storage node. It is STANDBY at either site and follows the lineage of the newest epoch with an ACTIVE
+ * member. Its promises, votes and acknowledgements never count, so it has nothing to confirm, seal or hand over.
  */
 final class StorageNodePhase {
     private StorageNodePhase() {}

@@ -7,8 +7,8 @@ import java.util.Optional;
 import java.util.Set;
 
 /**
- * Profile P3: the lineage's Raft group stands at both sites and the witness, so its leadership is the
- * confirmation (T3), its loss the fence (T11), and an EpochChange in it the change of site (T5, T8b).
+ * The transitions of profile P3, where the Raft group spans both sites and the witness. Leadership confirms the role (T3), losing
+ * it fences (T11), and an EpochChange entry switches sites (T5, T8b).
  */
 final class StretchedClusterPhase {
     private StretchedClusterPhase() {}
@@ -286,7 +286,7 @@ final class StretchedClusterPhase {
         d.effects.add(new SiteEffect.AnswerWitness(e.candidate(), lost, e.term(), e.question()));
     }
 
-    /** The cluster's switch; what is under way by it ends. */
+    /** The cluster's switch; what is in progress by it ends. */
     static void autoFailover(SiteStateBuilder d, SiteEvent.AutoFailover e) {
         d.config = d.config.with(d.config.profile().auto(e.on(), e.requires()));
         if (!e.on() && d.at(Stage.WITNESS)) {

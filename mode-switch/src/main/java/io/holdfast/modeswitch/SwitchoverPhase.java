@@ -5,7 +5,7 @@ import io.holdfast.modeswitch.SiteState.Stage;
 import java.util.Optional;
 import java.util.TreeSet;
 
-/** T8: the operator moves the cluster to the other site, without loss. */
+/** Transition T8: a planned switchover to the other site, without data loss. */
 final class SwitchoverPhase {
     private SwitchoverPhase() {}
 
@@ -112,8 +112,8 @@ final class SwitchoverPhase {
     }
 
     /**
-     * The record says who goes on (P2): the other site, or this one, which has taken the move back. This
-     * member may be the one to promote its site.
+     * The cluster state says who goes on (P2): the other site, or this one, which has taken the move back. This member may be the
+     * one to promote its site.
      */
     static void switchoverApplied(SiteStateBuilder d, SiteEvent.SwitchoverApplied e) {
         boolean ours =
@@ -161,8 +161,8 @@ final class SwitchoverPhase {
     // ---- T8c: the move does not get on
 
     /**
-     * Whether this site was active, and a member of it has promised the other site's epoch for a planned
-     * move. Whoever that was may be gone.
+     * Whether this site was active, and a member of it has promised the other site's epoch for a switchover. Whoever that was may
+     * be gone.
      */
     static boolean handsOver(SiteStateBuilder d) {
         return !d.group.stretched()
@@ -172,7 +172,7 @@ final class SwitchoverPhase {
                 && d.config.ownMembers().contains(d.promisedTo);
     }
 
-    /** A start in the midst of it: whether the record has the EpochChange is asked at once. */
+    /** A start in the midst of it: whether the cluster state has the EpochChange is asked at once. */
     static void interrupted(SiteStateBuilder d) {
         d.settle(SiteRole.STANDBY, SiteRole.STANDBY);
         d.waitMillis = d.config.attemptMillis();

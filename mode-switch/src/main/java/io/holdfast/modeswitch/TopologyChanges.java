@@ -35,7 +35,7 @@ public final class TopologyChanges {
      * The members that the next step waits for, sorted.
      *
      * @param leader the machine of the member that leads the active site
-     * @param revision the newest in the record
+     * @param revision the newest in the cluster state
      * @param heard by member; one that is silent is absent
      * @param otherSiteToo false while that site is the new one, or is declared lost
      */

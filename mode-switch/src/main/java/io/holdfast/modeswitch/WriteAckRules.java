@@ -16,8 +16,8 @@ package io.holdfast.modeswitch;
  * <tr><td>else</td><td>WAIT</td><td>WAIT</td></tr>
  * </table>
  *
- * <p>So nothing is UNPROTECTED before the record says ASYNC (R1): in SYNC and ASYNC_WAIT a write waits for
- * the acknowledgement or for that entry, whichever comes first.
+ * <p>So nothing is UNPROTECTED before the cluster state says ASYNC (R1): in SYNC and ASYNC_WAIT a write waits for the
+ * acknowledgement or for that entry, whichever comes first.
  */
 public enum WriteAckRules {
     /** Not yet. */
@@ -29,7 +29,7 @@ public enum WriteAckRules {
     /** It stands in this site's log, and nothing may be promised about it. */
     UNKNOWN;
 
-    /** How long a write waits for the other site while the record says ASYNC anyway (t_sync). */
+    /** How long a write waits for the other site while the cluster state says ASYNC anyway (t_sync). */
     public static final long SYNC_MILLIS = 2_000;
 
     /**
@@ -40,7 +40,7 @@ public enum WriteAckRules {
      */
     public record Limits(long syncMillis, long limitMillis) {}
 
-    /** How this member stands to the lineage that the write is in. */
+    /** This member's leadership status in the write's lineage. */
     public enum Lead {
         /** It leads, and may command. */
         COMMANDS,

@@ -8,7 +8,7 @@ import java.time.Duration;
 import java.time.Instant;
 import java.util.function.Function;
 
-/** A system's certification, in words. Pure. */
+/** The display text for a system's certification status. Pure. */
 public record CertificationLabel(
         OwnerApi.Owned system, Instant now, Function<Moment, String> date) {
     /** Of its badge. */

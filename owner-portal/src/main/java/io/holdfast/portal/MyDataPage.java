@@ -16,9 +16,9 @@ import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
 /**
- * The first page: one card for each system. Pure, once it is made.
+ * The model of the portal's home page, with one card per system. Pure after construction.
  *
- * @param all who need somebody first, then by name
+ * @param all those that need attention first, then by name
  * @param jobs those that the shown cards name
  * @param skip how many cards were on pages before
  */

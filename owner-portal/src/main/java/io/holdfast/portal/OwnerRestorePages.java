@@ -30,7 +30,7 @@ import java.util.UUID;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
-/** Serves the pages for restores and restore tests. Each is first tried without writing; what the review shows is what is then done. */
+/** Serves the pages for restores and restore tests. Each starts as a dry run, and exactly what was reviewed is then executed. */
 @PageController
 public class OwnerRestorePages {
     /** Entries of a folder on one page. */

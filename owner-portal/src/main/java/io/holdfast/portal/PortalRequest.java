@@ -35,7 +35,7 @@ import java.util.Optional;
 import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 
-/** One request for a portal page: the user, and the cluster as that user sees it. For one thread at a time. */
+/** One request for a portal page: the user, and the cluster as that user sees it. Not thread-safe. */
 public final class PortalRequest extends WebExchange {
     static final String SESSION = "__Host-owner";
     static final String BROWSER = "__Host-owners-browser";
@@ -109,7 +109,7 @@ public final class PortalRequest extends WebExchange {
                                 "If it should be yours, tell the backup team"));
     }
 
-    /** Who is signed in. */
+    /** The signed-in user. */
     public PortalApi.Self self() {
         return self.orElseThrow();
     }
@@ -155,7 +155,7 @@ public final class PortalRequest extends WebExchange {
         return cluster.name().isEmpty() ? "Backups" : "Backups at " + cluster.name();
     }
 
-    /** What stands above the page while the sites are not as on every day. */
+    /** The banner above the page while the sites are not in their normal state. */
     public Optional<WarningBanner> banner() {
         return banner;
     }

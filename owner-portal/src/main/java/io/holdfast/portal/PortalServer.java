@@ -23,7 +23,7 @@ import java.util.concurrent.CountDownLatch;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** Runs a portal in this process: what {@code holdfast portal} does. */
+/** Implements {@code holdfast portal}: runs a portal in this process. */
 public final class PortalServer implements PortalRunner {
 
     private static final Logger LOG = LoggerFactory.getLogger(PortalServer.class);

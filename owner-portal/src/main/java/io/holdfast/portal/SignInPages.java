@@ -16,7 +16,7 @@ import java.time.Duration;
 import java.util.function.Function;
 import java.util.function.Supplier;
 
-/** Signing in and out, and the own account. A node judges all that is typed here. */
+/** Serves the sign-in, sign-out and account pages. A node validates all input. */
 @PageController
 public class SignInPages {
     /** As long as browsers keep any cookie. */

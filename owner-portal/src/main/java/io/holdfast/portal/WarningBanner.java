@@ -7,7 +7,7 @@ import java.util.Optional;
 import java.util.function.Function;
 
 /**
- * The amber bar, in an owner's words. Pure.
+ * The amber warning banner, worded for data owners. Pure.
  *
  * @param lead its first words, in bold
  */

@@ -1,9 +1,9 @@
 /**
- * The data owners' portal: is my data protected, can I prove it, and may I have it back. A page is a method that takes a {@link
- * io.holdfast.portal.PortalRequest}, a pure model, and a template in {@code src/main/jte}.
+ * The web portal where data owners check their backups, get audit evidence and restore data. A page consists of a method that takes
+ * a {@link io.holdfast.portal.PortalRequest}, a pure model, and a template in {@code src/main/jte}.
  *
- * <p>The portal decides nothing, and keeps only numbers ({@code ledger}). It asks a node by REST with the session of whoever is signed in, and the
- * cluster checks each call (ADR 27). The beans exist only in the context that {@link io.holdfast.portal.PortalServer} starts.
+ * <p>The portal stores only statistics ({@code ledger}). It calls a node's REST API with the user's session, and the cluster
+ * authorizes each call (ADR 27). The beans exist only in the context that {@link io.holdfast.portal.PortalServer} starts.
  */
 @NullMarked
 @Configuration

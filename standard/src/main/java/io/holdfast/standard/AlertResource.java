@@ -11,16 +11,16 @@ import java.util.regex.Pattern;
 import java.util.stream.Stream;
 
 /**
- * The typed view of a resource of type {@code alert}: who is told what, and how. It holds no secret.
+ * The typed view of a resource of type {@code alert}: recipients, filters and channel. It holds no secret.
  *
  * @param name unique among alerts
- * @param via how a message travels
- * @param mail there when it is by mail
- * @param program there when it is by a program: its name in each node's folder {@code data/hooks}
- * @param severity the least that is told
- * @param owner when there, it tells of this owner's clients and of nothing else
+ * @param via the delivery channel
+ * @param mail present for mail
+ * @param program present for a program: its name in each node's folder {@code data/hooks}
+ * @param severity the minimum that is reported
+ * @param owner if present, restricts it to this owner's clients
  * @param group the same for a group
- * @param gather how long news wait for more, to go in one message
+ * @param gather how long events are batched into one message
  * @param ownersAt where data owners may have their own messages sent this way: domains of mail, and beginnings of URLs
  */
 public record AlertResource(

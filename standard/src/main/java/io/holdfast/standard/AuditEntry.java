@@ -8,13 +8,13 @@ import java.util.HexFormat;
 import java.util.Optional;
 
 /**
- * One link of the audit log's chain. In the record, on disk and in an export it is the same line of JSON, whose last field,
+ * One link of the audit log's chain. In the cluster state, on disk and in an export it is the same line of JSON, whose last field,
  * {@code hash}, is the SHA-256 of the line without that field. Each line names the hash of the one before, so the newest hash
  * proves them all.
  *
  * @param number its place, from 1
  * @param previous hash of the entry before; {@link #START} for the first
- * @param entered when it entered the record, by the leader's clock
+ * @param entered when it entered the cluster state, by the leader's clock
  * @param epoch in which it entered
  * @param carriedBy the node that brought it from a chain which a failover left behind; else empty
  * @param noted what it says

@@ -7,13 +7,13 @@ import java.util.Optional;
 import java.util.regex.Pattern;
 
 /**
- * How a client's sources are backed up: what is left out, whether from a snapshot, what runs before and after, and how fast it may go.
+ * The options for backing up a client's sources: exclusions, snapshot, hooks and limits.
  *
- * @param exclude patterns of what is left out, such as {@code *.tmp} or {@code /var/cache}; one that begins with an
- *     exclamation mark takes it in again
- * @param oneFileSystem whether file systems that are mounted below the source are left out
- * @param excludeCaches whether folders that hold a CACHEDIR.TAG are left out
- * @param excludeLarger larger files are left out, in bytes
+ * @param exclude patterns of what is excluded, such as {@code *.tmp} or {@code /var/cache}; one that begins with an exclamation
+ *     mark includes it again
+ * @param oneFileSystem whether file systems that are mounted below the source are excluded
+ * @param excludeCaches whether folders that hold a CACHEDIR.TAG are excluded
+ * @param excludeLarger larger files are excluded, in bytes
  * @param snapshot whether the sources are read from a snapshot
  * @param runBefore name of a program in the agent's folder {@code hooks}, without whose success there is no backup
  * @param runAfter the same for afterwards, however the backup has ended

@@ -4,7 +4,7 @@ import java.math.BigDecimal;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
-/** A number of bytes as people write it: {@code 500MB}, {@code 1.5 tb}, {@code 64KiB}. */
+/** Parses a human-readable byte count: {@code 500MB}, {@code 1.5 tb}, {@code 64KiB}. */
 public final class ByteSize {
     private static final Pattern SIZE =
             Pattern.compile("(?i)(" + ParserSupport.NUMBER + ") ?(?:([kmgtp])(i?))?(?:b|bytes?)?");

@@ -18,7 +18,7 @@ import java.util.regex.Pattern;
  *     suspended in DR mode
  * @param sources what is backed up, for example {@code /home} and {@code /etc}: absolute paths, and named
  *     {@link Source}s such as {@code postgres://orders}
- * @param critical whether business goes on at DR only with it; kept as the category
+ * @param critical whether the business needs it at DR; kept as the category
  * @param owner the data owner
  * @param domainKey name of its domain-key resource
  * @param group name of its group resource, which gives schedule, policy and device

@@ -7,7 +7,7 @@ import java.util.UUID;
 import java.util.regex.Pattern;
 
 /**
- * The typed view of a resource of type {@code contact}: somebody who can go and look when a site does not answer.
+ * The typed view of a resource of type {@code contact}: a person who can check on a site that is unreachable.
  *
  * @param name who, as it reads after "Call": {@code the machine room}
  * @param phone as people write it: {@code +90 262 555 01 19}

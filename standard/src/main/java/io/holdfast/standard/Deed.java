@@ -3,13 +3,13 @@ package io.holdfast.standard;
 import java.util.Locale;
 
 /**
- * An audit event: who did what to which thing, and with what result. Each text is cut to one short line, so a
- * stranger's words may be passed as they came. Never pass a secret.
+ * An audit event: who did what to which thing, and with what result. Each text is cut to one short line, so untrusted input may be
+ * passed as is. Never pass a secret.
  *
  * @param who the name that a certificate or a log-in has proved; of a refused log-in, the account that was tried
  * @param action a few fixed words in small letters: {@code log in}, {@code change client}
  * @param subject the thing's name; empty when there is none
- * @param result what became of it
+ * @param result the outcome
  * @param detail what else an auditor wants to know, such as why it was refused; may be empty
  */
 public record Deed(String who, String action, String subject, Result result, String detail) {
@@ -25,7 +25,7 @@ public record Deed(String who, String action, String subject, Result result, Str
         java.util.Objects.requireNonNull(result, "result");
     }
 
-    /** What became of a deed. */
+    /** The outcome of an audited action. */
     public enum Result {
         /** It was done; of a job: it was started. */
         DONE,

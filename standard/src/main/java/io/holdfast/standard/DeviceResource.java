@@ -30,7 +30,7 @@ public record DeviceResource(
     /** The usual {@link #moveRate}. */
     public static final long MOVE_RATE = 50_000_000;
 
-    /** One that wishes no pool. */
+    /** A device without a pool. */
     public DeviceResource(String name, String ip, Endpoint storage, String location) {
         this(name, ip, storage, location, List.of(), MOVE_RATE);
     }
@@ -70,7 +70,7 @@ public record DeviceResource(
                 : Optional.of(BucketLocation.parse(location));
     }
 
-    /** The location as it stands in identifiers: a path, for a bucket {@code /bucket/prefix}. */
+    /** The location as it appears in identifiers: a path, for a bucket {@code /bucket/prefix}. */
     public String folder() {
         return bucket().map(at -> "/" + at.toString().substring(BucketLocation.SCHEME.length()))
                 .orElse(location);

@@ -8,8 +8,8 @@ import java.util.TreeMap;
 import java.util.UUID;
 
 /**
- * The typed view of a resource of type {@code domain-key}: what a passphrase opens of a dedup domain.
- * Servers keep it and never open it.
+ * The typed view of a resource of type {@code domain-key}: a dedup domain's passphrase-protected keys. Servers store them but never
+ * decrypt them.
  *
  * @param name unique among domain keys
  * @param domain identity of the dedup domain

@@ -1,8 +1,8 @@
 package io.holdfast.standard;
 
 /**
- * The fencing token of a cluster: which site owns it, and since the how-manieth change. Ordered by
- * {@code n}, then by site, so that two sites can never own the same epoch.
+ * The fencing token of a cluster: a counter of changes of the active site, and the owning site. Ordered by {@code n}, then by site,
+ * so two sites never own the same epoch.
  *
  * @param n how many times the active site has changed, from 0 (none yet) to 2^55-1
  * @param site the site that owns this epoch
@@ -49,10 +49,7 @@ public record Epoch(long n, Site site) implements Comparable<Epoch> {
         return new Epoch(n + 1, owner);
     }
 
-    /**
-     * Whether this can be the present epoch, as somebody sees it who knows {@code known}. One that is
-     * far beyond it, or leaves no successor, is nobody's: it was made up.
-     */
+    /** Whether this is a plausible current epoch, given {@code known}. One that is far ahead, or leaves no successor, is forged. */
     public boolean mayFollow(Epoch known) {
         long most = known.n == 0 ? MAX_FIRST : known.n + MAX_LEAP;
         return n <= Math.min(most, MAX_N - MAX_LEAP);

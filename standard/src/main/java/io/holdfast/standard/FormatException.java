@@ -1,8 +1,8 @@
 package io.holdfast.standard;
 
 /**
- * A text that does not have the form it should have. Refused: nothing was done with it. The message
- * names what was read, the text, the position (0-based, in characters) and the expected form.
+ * A text is malformed and was rejected. The message names the subject, the text, the position (0-based, in characters) and the
+ * expected form.
  */
 public final class FormatException extends IllegalArgumentException {
     private final String text;

@@ -4,8 +4,7 @@ import java.util.Map;
 import java.util.UUID;
 
 /**
- * The typed view of a resource of type {@code group}: what its clients have in common. Which clients
- * are in it stands with the clients, once.
+ * The typed view of a resource of type {@code group}: what its clients have in common. Membership is stored only in the clients.
  *
  * @param name unique among groups
  * @param schedule name of a schedule resource

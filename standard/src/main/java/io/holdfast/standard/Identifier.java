@@ -23,7 +23,7 @@ import java.util.regex.Pattern;
  * value, location = any characters, with the reserved ones as %XX of their UTF-8 bytes
  * }</pre>
  *
- * <p>Rules where the seed leaves a choice:
+ * <p>Parsing and printing rules:
  *
  * <ul>
  *   <li>The first raw {@code ?} ends the endpoint, the second begins the location; a third is

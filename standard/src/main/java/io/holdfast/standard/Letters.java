@@ -3,7 +3,7 @@ package io.holdfast.standard;
 import java.text.Normalizer;
 import java.util.regex.Pattern;
 
-/** Letters of texts that come from outside. Pure. */
+/** Character handling for text from external sources. Pure. */
 public final class Letters {
     /** More than any language puts on one letter (UAX #15, stream-safe text). Two modifier letters decompose to marks. */
     private static final Pattern HEAP_OF_MARKS = Pattern.compile("[\\p{M}\\x{ff9e}\\x{ff9f}]{31}");

@@ -46,7 +46,7 @@ public record NodeAddress(
         return new NodeAddress(newId, newHost, restPort, raftPort, sitePort, Set.of("storage"));
     }
 
-    /** Whether it has a store and no other role: it follows the record, and no quorum counts it. */
+    /** Whether it has a store and no other role: it follows the cluster state, and no quorum counts it. */
     public boolean isStorageNode() {
         return roles.size() == 1 && roles.contains("storage");
     }

@@ -4,10 +4,10 @@ import java.time.Instant;
 import java.time.format.DateTimeParseException;
 
 /**
- * A {@link Deed} as a node has noted it. Node, run and serial name it, so it enters the audit log once.
+ * A {@link Deed} as recorded by a node. Node, run and serial identify it, so it enters the audit log once.
  *
- * @param node that has noted it; empty for what the record says of itself
- * @param run of that node's process; for the record, its epoch
+ * @param node that has noted it; empty for what the cluster state says of itself
+ * @param run of that node's process; for the cluster state, its epoch
  * @param serial counts from 1 within the run, without gaps
  * @param time when it began, by that node's clock
  * @param from the address that the node saw; empty when there is none

@@ -5,8 +5,8 @@ import java.util.TreeMap;
 import java.util.UUID;
 
 /**
- * The typed view of a resource of type {@code operator}: somebody who was given a certificate of that role.
- * It lists who there is; what a certificate allows stands in the certificate.
+ * The typed view of a resource of type {@code operator}: the holder of an operator certificate. It is only a listing; the
+ * certificate itself carries the permissions.
  *
  * @param name as in the certificate; unique
  * @param until when the certificate ends, {@code 2028-12-17T19:00:00Z}

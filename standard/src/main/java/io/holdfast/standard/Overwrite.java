@@ -5,7 +5,7 @@ import java.util.Locale;
 import java.util.Optional;
 import java.util.stream.Collectors;
 
-/** What a restore does with files that stand where it wants to write. */
+/** How a restore treats files that already exist in the target. */
 public enum Overwrite {
     /** It does not begin: a whole tree needs an empty folder, chosen paths need their names there to be free. */
     REFUSE,

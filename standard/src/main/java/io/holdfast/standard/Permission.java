@@ -26,7 +26,7 @@ public enum Permission {
     REVOKE(false, "revoke certificates"),
     /** Be the second pair of eyes. */
     APPROVE(false, "approve or reject requests"),
-    /** Look after the clients that the record gives to a data owner: through the portal, and in no other way. */
+    /** Look after the clients that the cluster state gives to a data owner: through the portal, and in no other way. */
     OWN(false, "act for a data owner"),
     /** All the rest: people, keys, nodes, sites, devices, alerts, settings. */
     ADMINISTER(false, "administer the cluster");

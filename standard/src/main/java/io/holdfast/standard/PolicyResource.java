@@ -24,17 +24,16 @@ import java.util.UUID;
  * <tr><td>{@code greenAt}</td><td>{@code local}, {@code dr-log} or {@code dr-data}</td><td>required</td></tr>
  * </table>
  *
- * <p>DR keeps a piece at least as long as local does, unless {@code drMayExpireFirst} is true. A {@code
- * retentionDr} that is shorter by its words alone is refused without it; where counts decide, who rules over
- * the pieces sees to it.
+ * <p>DR keeps a piece at least as long as local does, unless {@code drMayExpireFirst} is true. A {@code retentionDr} that is
+ * evidently shorter is refused without it; where counts decide, retention enforces this for each piece.
  *
  * @param name unique among policies
  * @param retention how long data pieces are kept, at local and, without {@code retentionDr}, at DR
  * @param retentionDr how long DR keeps them; empty: as long as local
- * @param drMayExpireFirst whether DR may let a piece go that local still keeps
+ * @param drMayExpireFirst whether DR may expire a piece that local still keeps
  * @param greenAt what makes a job green
- * @param lock how long nobody can end a piece, an operator neither: each store counts it by its own clock from the
- *     piece's commit. Zero: not at all. It can be made longer, never shorter
+ * @param lock how long a piece is immutable, even for operators: each store counts it by its own clock from the piece's commit.
+ *     Zero: not at all. It can be made longer, never shorter
  * @param rpo no more may be lost than what changed in so long: clients are backed up as often as that needs
  * @param rto a client must be restored within that time; restores measure whether it is
  * @param maxShrink a backup warns, and displaces no good one, when a source has lost more than so many percent of its files

@@ -8,8 +8,8 @@ import java.util.stream.Collectors;
 import java.util.stream.IntStream;
 
 /**
- * Which member of a pool keeps which chunks. The id of a chunk falls into one of {@value #PARTITIONS} partitions, and each
- * partition has an owner. Where that one is absent, another member stands in: the same one, whoever asks.
+ * Assigns chunks to the members of a pool. A chunk's id selects one of {@value #PARTITIONS} partitions, each with an owner. If the
+ * owner is absent, a deterministically chosen fallback member takes its place.
  *
  * @param version 1 for a pool's first map, one more with each new one
  * @param members 1 to {@value #MAX_MEMBERS}, each once

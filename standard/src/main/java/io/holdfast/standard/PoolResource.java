@@ -11,8 +11,8 @@ import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
 /**
- * The typed view of a resource of type {@code pool}: the storages of one site that serve as one. The leader writes it, from
- * what a device wishes. A change has three steps: {@link #wish}, {@link #switched}, {@link #drained}.
+ * The typed view of a resource of type {@code pool}: the storages of one site that serve as one. The leader writes it, from a
+ * device's configuration. A change has three steps: {@link #wish}, {@link #switched}, {@link #drained}.
  *
  * @param storage the address that identifiers have for it, at its site: that of the storage which it once was
  * @param map by which chunks are sent
@@ -65,7 +65,7 @@ public record PoolResource(
         return next.isPresent() ? "moving" : leaving.isEmpty() ? "steady" : "draining";
     }
 
-    /** With these members as its goal, also while another change is under way. */
+    /** With these members as its goal, also while another change is in progress. */
     public PoolResource wish(List<Member> wished, PoolMap.Placer placer) {
         if (Set.copyOf(wished).equals(Set.copyOf(goal().members()))) {
             return this;

@@ -6,7 +6,7 @@ import java.util.Optional;
 import java.util.function.Supplier;
 
 /**
- * Collects what is wrong with a configuration, so that all of it is told at once. For one thread.
+ * Collects configuration errors so that all are reported at once. Not thread-safe.
  *
  * <pre>{@code
  * Problems problems = new Problems("MBR", text);

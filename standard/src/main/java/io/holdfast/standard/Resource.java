@@ -7,8 +7,8 @@ import java.util.TreeMap;
 import java.util.UUID;
 
 /**
- * A record of the resource DB with the columns of the standard. Typed views of it stand
- * beside: {@code ClientResource}, {@code ReplicationResource}, ...
+ * A record of the resource DB with the columns of the standard. Its typed views are: {@code ClientResource},
+ * {@code ReplicationResource}, ...
  *
  * @param id immutable identity
  * @param domain region or department, free text: {@code North Africa}

@@ -8,8 +8,8 @@ import java.util.UUID;
 import java.util.stream.Stream;
 
 /**
- * Which info fields the resources that people write may have. A misspelt field would be kept and do nothing:
- * it is refused by name instead. Free notes belong into {@link Resource#optional}.
+ * The allowed info fields of user-editable resources. Unknown fields are rejected by name, since a misspelt one would silently do
+ * nothing. Free-form notes belong in {@link Resource#optional}.
  */
 public final class ResourceFields {
     /** A field that ends so stands for all that begin like it. */

@@ -6,7 +6,7 @@ import java.util.List;
 import java.util.Optional;
 
 /**
- * The words of a revocation: {@code holdfast-revocation-1 CLUSTER UNTIL SUBJECT,SUBJECT SIGNATURE CERTIFICATE...}. Nothing is verified here.
+ * A parsed revocation line: {@code holdfast-revocation-1 CLUSTER UNTIL SUBJECT,SUBJECT SIGNATURE CERTIFICATE...}. Nothing is verified here.
  *
  * @param said the first four words, which are signed
  * @param proof the signature, and then the certificates; in base64

@@ -11,7 +11,7 @@ import java.util.UUID;
  * @param name what and when, unique: {@code node/l1 2026-12-17T19:00:00Z}
  * @param signed the operator's signed line, which says whose certificates and until when they had begun
  * @param who the operator
- * @param reason why, for people; maybe empty
+ * @param reason why, for display; maybe empty
  */
 public record RevocationResource(String name, String signed, String who, String reason) {
 

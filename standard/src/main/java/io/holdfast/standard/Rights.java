@@ -10,8 +10,8 @@ import java.util.Set;
 import java.util.stream.Collectors;
 
 /**
- * What a person may do: roles, each for everything or for the clients of one domain or group. As text: {@code
- * viewer,restore-operator:group=web,backup-operator:domain=North Africa}. In a name, a comma is written {@code %2C} and a
+ * A user's permissions: roles, each global or scoped to the clients of one domain or group. As text:
+ * {@code viewer,restore-operator:group=web,backup-operator:domain=North Africa}. In a name, a comma is written {@code %2C} and a
  * percent sign {@code %25}.
  *
  * @param roles sorted, each once; at most {@value #MOST_ROLES}
@@ -29,7 +29,7 @@ public record Rights(List<Held> roles) {
     /** Nothing at all. */
     public static final Rights NONE = new Rights(List.of());
 
-    /** What somebody is there for. Each but a data owner may {@link Permission#VIEW}. */
+    /** A user's role. Each but a data owner may {@link Permission#VIEW}. */
     public enum Role {
         /** Looks, and changes nothing. */
         VIEWER,
@@ -43,7 +43,7 @@ public record Rights(List<Held> roles) {
         SECURITY_OFFICER,
         /** May do everything. */
         ADMINISTRATOR,
-        /** Uses the portal. The record says for which clients, so this role has no scope, and no other beside it. */
+        /** Uses the portal. The cluster state says for which clients, so this role has no scope, and no other beside it. */
         DATA_OWNER;
 
         /** What it allows where it has no scope. */
@@ -82,7 +82,7 @@ public record Rights(List<Held> roles) {
             return name().toLowerCase(Locale.ROOT).replace('_', '-');
         }
 
-        /** As it stands in a sentence: {@code DR operator}. */
+        /** As it appears in a sentence: {@code DR operator}. */
         public String title() {
             return word().replace("dr-", "DR-").replace('-', ' ');
         }
@@ -162,7 +162,7 @@ public record Rights(List<Held> roles) {
             return scope == Scope.EVERYTHING || (scope == other.scope && name.equals(other.name));
         }
 
-        /** As it stands in a sentence: {@code restore operator of group web}. */
+        /** As it appears in a sentence: {@code restore operator of group web}. */
         public String title() {
             return role.title() + (name.isEmpty() ? "" : " of " + scope.word() + " " + name);
         }
@@ -243,7 +243,7 @@ public record Rights(List<Held> roles) {
         return roles.stream().anyMatch(h -> h.gives(permission));
     }
 
-    /** Whether more is allowed than to look and to restore: only then four eyes concern somebody. */
+    /** Whether more than viewing and restoring is allowed. Only then does two-person approval apply. */
     public boolean mayChange() {
         return !of(Role.RESTORE_OPERATOR).covers(this);
     }

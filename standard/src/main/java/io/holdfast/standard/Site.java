@@ -1,6 +1,6 @@
 package io.holdfast.standard;
 
-/** One of the places where nodes of a cluster stand. The code is part of every {@link Epoch}. */
+/** A location of a cluster's nodes. The code is part of every {@link Epoch}. */
 public enum Site {
     /** The site that takes the backups on an ordinary day. */
     LOCAL(1, "local"),

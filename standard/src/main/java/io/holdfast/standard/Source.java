@@ -212,7 +212,7 @@ public record Source(String method, String what, List<Param> params) {
                 output.location());
     }
 
-    /** The method as it stands in an identifier. */
+    /** The method as it appears in an identifier. */
     public String word() {
         return method.equals("settings") ? SETTINGS : method;
     }

@@ -10,10 +10,8 @@ import java.util.Optional;
 import java.util.stream.Stream;
 
 /**
- * The JVM's AOT caches of this build (JEP 483, 514, 515): classes that are loaded and linked already,
- * and what a training run has learned of the methods. A server that has one starts with less than half of
- * the processor time. A cache fits the jars that it was made with; an older one is not used.
- * {@code ./holdfast} uses the same files by the same rule.
+ * The JVM's AOT caches for this build (JEP 483, 514, 515): preloaded, linked classes and method profiles. They more than halve a
+ * server's startup CPU time. A cache older than its jars is ignored. {@code ./holdfast} uses the same files by the same rule.
  *
  * @param home the checkout, built
  */

@@ -20,8 +20,8 @@ import java.util.function.Consumer;
 import java.util.function.Predicate;
 
 /**
- * The training run for {@link AotCaches}: a small cluster on its own addresses backs up, ships and restores. Once per build, about a
- * minute. Nobody depends on it: where it fails, starts stay slow.
+ * The training run for {@link AotCaches}: a small cluster on its own addresses backs up, ships and restores. Runs once per build,
+ * for about a minute. If it fails, startup is merely slower.
  */
 public final class AotTraining {
     private static final String OFF = "HOLDFAST_NO_AOT";

@@ -39,8 +39,8 @@ import java.util.function.Consumer;
 import java.util.stream.Collectors;
 
 /**
- * Runs the drill's commands in this process, as a user would type them, with {@code --json}. What the drill does to the cluster it does
- * through these.
+ * Runs the drill's commands in this process, as a user would type them, with {@code --json}. The drill controls the cluster only
+ * through these commands.
  */
 public final class CliDriver {
     private static final ObjectMapper JSON =

@@ -9,9 +9,8 @@ import java.util.List;
 import java.util.Optional;
 
 /**
- * Machines that run a cluster, and what can befall them. Faults come from outside the programs;
- * each ends with its counterpart ({@link #resume}, {@link #heal}, {@link #free}) or with {@link
- * #close}, which leaves nothing behind. Thread-safe.
+ * The machines of a test cluster, with fault injection. Faults come from outside the programs; each ends with its counterpart
+ * ({@link #resume}, {@link #heal}, {@link #free}) or with {@link #close}, which leaves nothing behind. Thread-safe.
  *
  * <p>Every machine has a supervisor, as systemd would be with {@code Restart=always}: a program that
  * ends by itself is started again after a second, and {@link #endings} says so. One that was {@link

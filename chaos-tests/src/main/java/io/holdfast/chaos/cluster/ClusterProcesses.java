@@ -33,7 +33,7 @@ public final class ClusterProcesses implements AutoCloseable {
      * No process yet.
      *
      * @param logs folder for the log files
-     * @param atInterrupt told when the JVM ends while processes run, after they were killed
+     * @param atInterrupt notified when the JVM ends while processes run, after they were killed
      */
     public ClusterProcesses(Path logs, Runnable atInterrupt) throws IOException {
         this.logs = Files.createDirectories(logs);
@@ -110,7 +110,7 @@ public final class ClusterProcesses implements AutoCloseable {
         return get(name).process().isAlive();
     }
 
-    /** How a process ended, for people; empty while it runs. */
+    /** How a process ended, for display; empty while it runs. */
     public String ending(String name) {
         Process process = get(name).process();
         return process.isAlive() ? "" : " (ended with exit code " + process.exitValue() + ")";
@@ -154,7 +154,7 @@ public final class ClusterProcesses implements AutoCloseable {
         }
     }
 
-    /** The first of these processes that has ended by itself, for people; empty when all run. */
+    /** The first of these processes that has ended by itself, for display; empty when all run. */
     public synchronized Optional<String> ended(List<String> names) {
         return names.stream()
                 .filter(name -> !isAlive(name))

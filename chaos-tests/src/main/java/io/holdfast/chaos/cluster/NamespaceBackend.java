@@ -15,7 +15,7 @@ import java.util.Optional;
 import java.util.concurrent.ConcurrentHashMap;
 import org.jspecify.annotations.Nullable;
 
-/** Machines as network namespaces of this one: plain processes, a bridge, nftables. Root only. */
+/** Simulates machines with network namespaces, a bridge and nftables. Requires root. */
 public final class NamespaceBackend implements ClusterBackend {
     private static final long RESTART_MILLIS = 1000;
 
@@ -67,7 +67,7 @@ public final class NamespaceBackend implements ClusterBackend {
      * A network without machines that this process is on, at the operator's desk.
      *
      * @param work folder for logs and the like
-     * @param atInterrupt told when the JVM ends while this is open, after all was taken away
+     * @param atInterrupt notified when the JVM ends while this is open, after all was taken away
      * @throws FaultUnavailable where this cannot be done, with the reason; also where this process was
      *     not started in a network namespace of its own
      */

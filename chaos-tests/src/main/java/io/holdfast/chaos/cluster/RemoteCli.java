@@ -80,7 +80,7 @@ public final class RemoteCli implements CliDriver.Holdfast, AutoCloseable {
         }
     }
 
-    /** SIGKILL, whatever command is under way. */
+    /** SIGKILL, whatever command is in progress. */
     public void kill() {
         process.destroyForcibly();
     }

@@ -1,11 +1,10 @@
 /**
- * Clusters of real processes, and what can befall their machines.
+ * Runs clusters of real processes and injects faults into their machines.
  *
- * <p>{@link io.holdfast.chaos.cluster.ClusterBackend} is the port: start, kill, pause, partition,
- * delay, disk, clock. {@link io.holdfast.chaos.cluster.NamespaceBackend} gives each machine a network
- * namespace of its own; the drill runs the same programs on loopback addresses ({@link
- * io.holdfast.chaos.cluster.ClusterProcesses}). {@link io.holdfast.chaos.cluster.CliDriver} are the
- * commands that a person would type.
+ * <p>{@link io.holdfast.chaos.cluster.ClusterBackend} is the interface: start, kill, pause, partition, delay, disk, clock.
+ * {@link io.holdfast.chaos.cluster.NamespaceBackend} gives each machine a network namespace of its own; the drill runs the same
+ * programs on loopback addresses ({@link io.holdfast.chaos.cluster.ClusterProcesses}). {@link io.holdfast.chaos.cluster.CliDriver}
+ * runs commands as a user would.
  */
 @NullMarked
 package io.holdfast.chaos.cluster;

@@ -49,7 +49,7 @@ final class ExtendedAttributes {
 
     private ExtendedAttributes() {}
 
-    @SuppressWarnings("restricted") // the C library has no safer door
+    @SuppressWarnings("restricted") // the C library has no safer API
     private static MethodHandle handle(String name, FunctionDescriptor descriptor) {
         Linker linker = Linker.nativeLinker();
         SymbolLookup libc = linker.defaultLookup();

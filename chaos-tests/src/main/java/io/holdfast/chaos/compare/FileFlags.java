@@ -40,7 +40,7 @@ final class FileFlags {
 
     private FileFlags() {}
 
-    @SuppressWarnings("restricted") // the C library has no safer door
+    @SuppressWarnings("restricted") // the C library has no safer API
     private static MethodHandle variadic(String name, int first, FunctionDescriptor descriptor) {
         Linker linker = Linker.nativeLinker();
         return linker.downcallHandle(

@@ -8,9 +8,8 @@ import java.util.TreeMap;
 import java.util.TreeSet;
 
 /**
- * Lists every difference between two photographs of a tree. Someone who is not root can neither
- * give a file to another user nor write the attributes of the kernel: what cannot be compared for
- * that reason is named, never passed over.
+ * Lists every difference between two tree digests. A non-root user cannot change owners or write kernel attributes; anything that
+ * cannot be compared for that reason is reported, never silently skipped.
  */
 public final class TreeComparer {
     private final boolean root;

@@ -30,8 +30,8 @@ import java.util.concurrent.Future;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A photograph of a tree: every path below a root (the root itself is {@code .}) with its digest and
- * attributes. Immutable. Taken while nobody changes the tree, or it may be blurred.
+ * The captured state of a tree: every path below a root ({@code .}) with its digest and attributes. Immutable. Consistent only if
+ * the tree does not change during the capture.
  *
  * @param entries by printable path, sorted
  */

@@ -8,7 +8,7 @@ import java.util.SortedMap;
 import java.util.TreeMap;
 
 /**
- * All that is to be seen of one path, without following it when it is a symbolic link.
+ * The content digest and metadata of one path. Symbolic links are not followed.
  *
  * @param type what it is
  * @param mode permission bits with set-uid, set-gid and sticky, 0 to 07777
@@ -22,7 +22,7 @@ import java.util.TreeMap;
  * @param linkedWith the first path, in order, that is the same file; empty when it stands alone
  * @param flags what {@code chattr} sets, of files and folders
  * @param attributes extended attributes in hexadecimal, sorted by name
- * @param unread why some of this could not be read; empty on an ordinary day
+ * @param unread why some of this could not be read; normally empty
  */
 public record TreeEntry(
         Type type,

@@ -1,8 +1,8 @@
 /**
- * Is this tree the same as that one? {@link io.holdfast.chaos.compare.TreeDigest} photographs a tree,
- * {@link io.holdfast.chaos.compare.TreeComparer} lists every way in which two photographs differ.
+ * Compares file trees. {@link io.holdfast.chaos.compare.TreeDigest} captures a tree's state, and
+ * {@link io.holdfast.chaos.compare.TreeComparer} lists every difference between two digests.
  *
- * <p>Nothing here imports the product: a mistake made twice in the same code would compare as equal.
+ * <p>Nothing here imports the product, because a shared bug would affect both sides and go unnoticed.
  */
 @NullMarked
 package io.holdfast.chaos.compare;

@@ -15,8 +15,8 @@ import java.util.List;
 import java.util.UUID;
 
 /**
- * Object storage for the stores of a drill: an S3 server as one more process, which belongs to neither site. A store
- * gets no cache on its disk, so the chunks that it gives back have come from the bucket.
+ * The drill's S3 server, a process that belongs to neither site. The stores run without a disk cache, so restored chunks must have
+ * come from the bucket.
  */
 final class DrillBucket {
     private static final String NAME = "s3";

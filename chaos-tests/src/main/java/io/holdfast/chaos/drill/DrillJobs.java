@@ -14,7 +14,7 @@ import java.util.Map;
 import java.util.Objects;
 import java.util.UUID;
 
-/** Runs the drill's backups and restores, compares what comes back, and tells the screen and the report. */
+/** Runs the drill's backups and restores, compares the restored data, and reports the results. */
 final class DrillJobs {
     static final double JOB_SECONDS = 600;
 

@@ -18,7 +18,7 @@ import java.util.Set;
 import java.util.UUID;
 import java.util.stream.Collectors;
 
-/** The pool of storages at the local site, where the drill is asked for one: made, hurt in the middle of a backup, and mended. */
+/** The drill's optional storage pool at the local site: creates it, fails a member during a backup, and repairs it. */
 final class DrillPool {
     private static final double SECONDS = 300;
     private static final long BIG_BYTES = 128L << 20;

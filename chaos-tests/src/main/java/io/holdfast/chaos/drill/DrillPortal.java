@@ -11,7 +11,7 @@ import java.nio.file.Path;
 import java.util.List;
 import java.util.UUID;
 
-/** The portal of a drill's cluster that is kept, with an owner of both clients to sign in as. */
+/** Sets up a portal, and an owner of both clients, for a cluster that is kept after its drill. */
 final class DrillPortal {
     static final String HOST = "127.10.11.86";
     static final int PORT = 8686;

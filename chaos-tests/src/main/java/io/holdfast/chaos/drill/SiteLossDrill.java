@@ -30,9 +30,8 @@ import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The site-loss drill, step by step. One machine plays both sites and all clients: each process has
- * a loopback address of its own, and what a client's disk holds lies in {@code systems/CLIENT}. A
- * disk that is lost with its site is moved out of reach.
+ * The script of the site-loss drill. One machine simulates both sites and all clients: each process has its own loopback address,
+ * and a client's data is in {@code systems/CLIENT}. The disks of a lost site are moved away.
  *
  * <pre>
  * 1 create      certificates, MBR, resource DB; both sites start

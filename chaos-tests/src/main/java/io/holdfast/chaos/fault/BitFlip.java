@@ -4,7 +4,7 @@ import java.io.IOException;
 import java.io.RandomAccessFile;
 import java.nio.file.Path;
 
-/** Silent damage of a disk: one bit of a file turned over, or its tail torn off. */
+/** Injects silent disk corruption: flips one bit of a file, or truncates it. */
 public final class BitFlip {
     private BitFlip() {}
 
@@ -27,7 +27,7 @@ public final class BitFlip {
         }
     }
 
-    /** Cuts the last {@code bytes} off: what a crash leaves of an append that was under way. */
+    /** Cuts the last {@code bytes} off: what a crash leaves of an append that was in progress. */
     public static void tear(Path file, long bytes) throws IOException {
         try (RandomAccessFile open = new RandomAccessFile(file.toFile(), "rw")) {
             open.setLength(Math.max(0, open.length() - bytes));

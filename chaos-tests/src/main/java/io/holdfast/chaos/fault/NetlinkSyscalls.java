@@ -70,7 +70,7 @@ final class NetlinkSyscalls {
                 name, FunctionDescriptor.of(result, args), Linker.Option.captureCallState("errno"));
     }
 
-    @SuppressWarnings("restricted") // the JDK has no other door to these calls
+    @SuppressWarnings("restricted") // the JDK has no other API for these calls
     private static MethodHandle downcall(
             String name, FunctionDescriptor type, Linker.Option... options) {
         return LINKER.downcallHandle(LINKER.defaultLookup().findOrThrow(name), type, options);

@@ -9,7 +9,7 @@ import java.util.Set;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
-/** Adds WAN latency between existing network namespaces. For one thread at a time. */
+/** Adds WAN latency between existing network namespaces. Not thread-safe. */
 final class NetworkDelays implements AutoCloseable {
     private final List<SlowLink> slow = new ArrayList<>();
     private final Set<Long> filtered = new HashSet<>();

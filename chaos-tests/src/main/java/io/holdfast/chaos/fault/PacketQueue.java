@@ -8,9 +8,8 @@ import java.nio.ByteOrder;
 import java.util.function.IntConsumer;
 
 /**
- * One queue of a network namespace's packet filter (NFQUEUE): the kernel puts packets there, keeps
- * them, and tells only their numbers; each goes on once it is {@linkplain #pass passed}. For one
- * thread.
+ * One queue of a network namespace's packet filter (NFQUEUE): the kernel puts packets there, keeps them, and tells only their
+ * numbers; each goes on once it is {@linkplain #pass passed}. Not thread-safe.
  *
  * <p>A message is a netlink header, a netfilter header, and attributes, as {@code
  * linux/netfilter/nfnetlink_queue.h} has them; numbers inside are big endian, headers are the

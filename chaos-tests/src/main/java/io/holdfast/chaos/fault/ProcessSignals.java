@@ -2,7 +2,7 @@ package io.holdfast.chaos.fault;
 
 import java.io.IOException;
 
-/** Signals to processes that the caller has started. */
+/** Sends signals to processes that the caller has started. */
 public final class ProcessSignals {
     private ProcessSignals() {}
 

@@ -12,9 +12,8 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A thread that keeps packets for a while before they reach their machine, as a long line would. Packets
- * of one machine keep their order. It stands where packets arrive, never where they leave: TCP
- * measures how far its own packets have left the machine and sends less when they stay there.
+ * A thread that delays packets to simulate WAN latency, preserving each machine's packet order. It delays on ingress, never on
+ * egress, because TCP throttles itself when its packets queue on the sending machine.
  */
 final class SlowLink implements AutoCloseable {
     /** How late the end of this is noticed when no packet comes. */

@@ -6,7 +6,7 @@ import java.util.List;
 import java.util.concurrent.TimeUnit;
 import java.util.stream.Stream;
 
-/** Runs a small command of the system to its end. */
+/** Runs a short system command and waits for it. */
 final class SystemCommand {
     private static final long SECONDS = 60;
 

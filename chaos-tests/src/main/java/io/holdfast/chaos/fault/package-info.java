@@ -1,10 +1,8 @@
 /**
- * Faults that are really injected, from outside the process that suffers them: signals, a full
- * disk, power loss, flipped bits, cut and slow links, a wrong clock.
+ * Injects real faults from outside a process: signals, a full disk, power loss, bit flips, cut and slow links, clock skew.
  *
- * <p>Each says what it needs; where the machine cannot do it, {@link
- * io.holdfast.chaos.fault.FaultUnavailable} gives the reason. Mounts, loop devices and processes are
- * undone by their own names only.
+ * <p>Each class documents its prerequisites; {@link io.holdfast.chaos.fault.FaultUnavailable} explains a missing one. Cleanup
+ * touches only the mounts, loop devices and processes created here.
  */
 @NullMarked
 package io.holdfast.chaos.fault;

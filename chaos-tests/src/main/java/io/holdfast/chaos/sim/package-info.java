@@ -1,6 +1,6 @@
 /**
- * The joint simulation of mode switch, replication order and garbage collection: the
- * deciders of the modules, driven by a seed. Begin at {@code DataSimulation}.
+ * A seeded simulation that runs the production logic of mode switching, replication order and garbage collection together. The
+ * classes are test code; start at {@code DataSimulation}.
  */
 @NullMarked
 package io.holdfast.chaos.sim;

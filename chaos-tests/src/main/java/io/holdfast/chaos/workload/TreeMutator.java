@@ -114,7 +114,7 @@ public final class TreeMutator {
         return List.copyOf(done);
     }
 
-    /** How often each kind happened, for people: {@code 12 edits, ...}. */
+    /** How often each kind happened, for display: {@code 12 edits, ...}. */
     public static String summary(List<Change> changes) {
         Map<Kind, Integer> counts = new EnumMap<>(Kind.class);
         changes.forEach(c -> counts.merge(c.kind(), 1, Integer::sum));

@@ -1,5 +1,5 @@
 /**
- * What people do to files between two backups, repeatable by a seed.
+ * Simulates users' changes to files between two backups, reproducibly from a seed.
  *
  * <p>Like {@code compare}, nothing here imports the product.
  */

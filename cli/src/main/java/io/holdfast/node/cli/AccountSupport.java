@@ -44,7 +44,7 @@ import java.util.concurrent.locks.LockSupport;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
-/** Shared code of the commands for users and tokens. Keys are made and sealed here; a node gets nothing that it could open. */
+/** Shared code of the commands for users and tokens. Keys are generated and encrypted here; nodes receive nothing that they can decrypt. */
 final class AccountSupport {
     /** What a role is, for the help. */
     static final String ROLES =

@@ -8,7 +8,7 @@ import picocli.CommandLine.Command;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
 
-/** Shows or chooses what becomes of writes that cannot be PROTECTED. */
+/** Shows or sets the policy for writes that cannot be PROTECTED. */
 @Command(
         name = "ack-policy",
         description = {

@@ -126,11 +126,11 @@ final class AgentEnroller {
     }
 
     /**
-     * Makes a client's agents: their keys here, then the record, then certificates by a node. A client that
-     * was refused leaves nothing.
+     * Makes a client's agents: their keys here, then the cluster state, then certificates by a node. A client that was refused
+     * leaves nothing.
      *
-     * @param read the client, with the version that is replaced: whoever enrols it at the same time is refused, for
-     *     of two new secrets the record would keep one, and backups made with the other could not be recovered
+     * @param read the client, with the version that is replaced: whoever enrols it at the same time is refused, for of two new
+     *     secrets the cluster state would keep one, and backups made with the other could not be recovered
      */
     static Enrolled enrol(
             ClusterClient cluster, @Nullable Path clusterDir, ResourceView read, ClientKeys keys)

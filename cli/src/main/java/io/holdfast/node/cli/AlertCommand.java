@@ -30,7 +30,7 @@ import picocli.CommandLine.Command;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
 
-/** Alerts. {@link ResourceCommands} has what all resources have; here is what is theirs alone. */
+/** The alert-specific commands. {@link ResourceCommands} supplies those common to all resources. */
 @Command(
         name = "alert",
         subcommands = {AlertCommand.Listing.class, AlertCommand.SendTest.class},

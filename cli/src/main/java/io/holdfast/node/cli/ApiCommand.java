@@ -5,7 +5,7 @@ import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.Spec;
 
-/** A command that asks a cluster. */
+/** Base class of the commands that call a cluster's API. */
 abstract class ApiCommand implements Callable<Integer> {
     @Mixin CommonOptions options = new CommonOptions();
 
@@ -18,12 +18,12 @@ abstract class ApiCommand implements Callable<Integer> {
         }
     }
 
-    /** Whom it asks, and as whom. */
+    /** Connects to the cluster with the operator's identity. */
     ClusterClient connect() throws Exception {
         return ClusterClient.open(options.context(), output()::note);
     }
 
-    /** Does it; answers an exit code. */
+    /** Runs the command and returns its exit code. */
     abstract int run(ClusterClient cluster, CommandOutput output) throws Exception;
 
     CommandOutput output() {

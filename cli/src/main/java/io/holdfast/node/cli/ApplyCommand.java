@@ -26,7 +26,7 @@ import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
 
-/** Makes the resource DB as a file says. */
+/** Applies a configuration file to the resource DB. */
 @Command(
         name = "apply",
         description = {

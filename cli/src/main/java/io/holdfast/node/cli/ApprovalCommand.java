@@ -14,7 +14,7 @@ import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
 
-/** Four eyes: what waits for a second person. */
+/** Commands for two-person approval. */
 @Command(
         name = "approval",
         description = "Two-person approval for changes that destroy data or weaken protection.",
@@ -107,7 +107,7 @@ final class ApprovalCommand {
         }
     }
 
-    /** What makes a request about four eyes themselves. */
+    /** Base class of the commands that request changes to two-person approval itself. */
     abstract static class RequestCommand extends ApiCommand {
         @Option(
                 names = "--reason",

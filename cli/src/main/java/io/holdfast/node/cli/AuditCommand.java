@@ -28,7 +28,7 @@ import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Option;
 
-/** The audit log: reading, proving and exporting it. */
+/** Commands to read, verify and export the audit log. */
 @Command(
         name = "audit",
         description = "The audit log: who did what, from where, with what result.",

@@ -9,7 +9,7 @@ import java.util.function.LongConsumer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What an export of the audit log says of itself.
+ * The result of checking the hash chain of an exported audit log.
  *
  * @param first number of its first entry
  * @param last number of the last one that follows from it

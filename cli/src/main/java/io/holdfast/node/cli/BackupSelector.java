@@ -22,8 +22,8 @@ import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A data piece as people name it, and the path in it that they mean: its id, the beginning of that, or {@code
- * CLIENT:/PATH} for the newest backup that has the path.
+ * A user's selection of a backup and a path in it: an id, an id prefix, or {@code CLIENT:/PATH} for the newest backup that contains
+ * the path.
  *
  * @param path below the piece's root; empty for all of it
  * @param passedOver the newest backup that was not chosen because it is incomplete

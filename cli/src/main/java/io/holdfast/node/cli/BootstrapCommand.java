@@ -28,7 +28,7 @@ import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
 
-/** One file that makes a machine a client. */
+/** Creates a single file that sets up a machine as a client. */
 @Command(
         name = "bootstrap",
         description = "Build a self-contained agent installer for a client.",

@@ -21,7 +21,7 @@ import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Option;
 
-/** What the commands for catalogs have beyond those of every resource. */
+/** The catalog-specific commands, beyond those common to all resources. */
 final class CatalogCommand {
     private CatalogCommand() {}
 

@@ -26,7 +26,7 @@ import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Spec;
 
-/** Certificates: who has one until when. */
+/** Commands for certificates and their expiry. */
 @Command(
         name = "certificates",
         description = {

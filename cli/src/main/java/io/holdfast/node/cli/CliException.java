@@ -1,6 +1,6 @@
 package io.holdfast.node.cli;
 
-/** The failure of a command. Says what, to which thing, what next; carries the exit code. */
+/** The failure of a command. Carries the message, the suggested next step and the exit code. */
 final class CliException extends RuntimeException {
     private final int exitCode;
     private final String next;

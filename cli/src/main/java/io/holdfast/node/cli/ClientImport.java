@@ -41,8 +41,8 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * {@code client add --from}: adds the clients of a table. All lines are checked before the first is written; then a batch at a time
- * is written and printed, since no token can be shown twice. Clients that are there stay as they are, so it may be repeated. Used once.
+ * {@code client add --from}: imports clients from a table. Validates all rows first, then writes and prints one batch at a time,
+ * since a token can be shown only once. Existing clients are skipped, so it can be rerun. Single use.
  */
 final class ClientImport {
     private static final int BATCH = 100;
@@ -174,7 +174,7 @@ final class ClientImport {
         return given;
     }
 
-    /** The clients that the record does not have. @throws ConfigException with each line that is wrong */
+    /** The clients that the cluster state does not have. @throws ConfigException with each line that is wrong */
     private List<ResourceView> fresh(
             Path file, List<ResourceYamlFile.Entry> rows, List<ResourceView> record)
             throws ConfigException {

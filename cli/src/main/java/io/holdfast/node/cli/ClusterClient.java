@@ -43,12 +43,11 @@ import javax.net.ssl.SSLException;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A cluster as the operator's context names it. Every node is asked for its health first, all at
- * once, so that a dead or frozen one costs no time; then the best node is asked: of the highest epoch,
- * one that takes writes before one that does not. For one thread.
+ * The client for the cluster in the operator's context. Checks all nodes' health in parallel, so a dead one causes no delay, then
+ * uses the node with the highest epoch, preferring a writable one. Not thread-safe.
  */
 final class ClusterClient implements AutoCloseable {
-    /** Said beside pieces that another node than the leader has listed. */
+    /** The notice shown when a node other than the leader has listed the pieces. */
     private static final String BEHIND =
             "The active site has not answered this: there may be newer backups. See: holdfast status";
 
@@ -74,7 +73,7 @@ final class ClusterClient implements AutoCloseable {
 
     private static final long PAUSE_MILLIS = 500;
 
-    /** Roles that a site leaves by itself, as a rule; none of them takes writes. */
+    /** Roles that are normally transient; none of them accepts writes. */
     private static final Set<String> PASSING =
             Stream.of(SiteRole.BOOT, SiteRole.AWAIT_CONFIRM, SiteRole.SEALING, SiteRole.PROMOTING)
                     .map(SiteRole::name)
@@ -140,7 +139,7 @@ final class ClusterClient implements AutoCloseable {
         return new ClusterClient(context, tls, notes);
     }
 
-    /** Tells the person something beside the result. */
+    /** Prints a notice for the user, apart from the result. */
     void note(String line) {
         notes.accept(line);
     }
@@ -250,7 +249,7 @@ final class ClusterClient implements AutoCloseable {
                 && context.with(health.sites()).nodes().containsAll(context.nodes());
     }
 
-    /** Keeps in the context whom to ask: on the day that local is lost, nobody there tells where DR is. */
+    /** Saves the node list in the context, so that DR can be found once the local site is lost. */
     void learn(SitesView sites) {
         OperatorContext now = context.with(sites);
         if (now.equals(context) || now.nodes().isEmpty()) {
@@ -307,12 +306,12 @@ final class ClusterClient implements AutoCloseable {
         }
     }
 
-    /** Asks every node in turn until one answers. What a node refuses for good is not asked again. */
+    /** Tries each node in turn until one responds. A permanent refusal is not retried. */
     <T> T read(Function<NodeApi, T> call) {
         return inTurn(look(context.nodes()), call);
     }
 
-    /** As {@link #read}, for what is asked again and again: an answer may be of a node that led until seconds ago. */
+    /** As {@link #read}, for what is asked repeatedly: an answer may be of a node that led until seconds ago. */
     <T> T poll(Function<NodeApi, T> call) {
         NodeHealth known = leader;
         if (known != null && System.nanoTime() - lookedNanos < TRUSTED.toNanos()) {
@@ -513,8 +512,8 @@ final class ClusterClient implements AutoCloseable {
     }
 
     /**
-     * Whether a standby did not do what the active site does, or cannot yet, because it has not received the
-     * record; and nobody there answers.
+     * Whether a standby did not do what the active site does, or cannot yet, because it has not received the cluster state; and
+     * nobody there answers.
      */
     private static boolean activeSiteIsAway(ApiException answer, List<NodeHealth> nodes) {
         return (answer.kind() == ApiException.Kind.REFUSED

@@ -10,8 +10,8 @@ import java.util.Set;
 import java.util.stream.Collectors;
 
 /**
- * A {@link ConsoleCommand} with the values that a user has entered. Whatever the values are, they stay values: of the options only those
- * of its inputs are given, and a file is given by its content, never by its name. Immutable.
+ * A {@link ConsoleCommand} with the values that a user has entered. Values cannot inject arguments: only the options of its form
+ * fields are passed, and files are passed by content, never by name. Immutable.
  */
 public final class CommandInvocation {
 

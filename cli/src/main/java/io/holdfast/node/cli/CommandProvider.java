@@ -2,10 +2,7 @@ package io.holdfast.node.cli;
 
 import java.util.List;
 
-/**
- * Subcommands that another module brings to {@code holdfast}. Found by {@link
- * java.util.ServiceLoader}.
- */
+/** Supplies {@code holdfast} subcommands from another module. Found by {@link java.util.ServiceLoader}. */
 public interface CommandProvider {
     /**
      * New picocli command objects ({@code @Command}, implementing {@code Callable<Integer>}, whose

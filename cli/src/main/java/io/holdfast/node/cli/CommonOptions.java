@@ -9,7 +9,7 @@ import java.nio.file.Path;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Option;
 
-/** The options that every command that asks a cluster has. */
+/** The options shared by all commands that call a cluster. */
 final class CommonOptions {
     @Option(
             names = "--context",
@@ -37,7 +37,7 @@ final class CommonOptions {
                 : usualFolder().resolve("context.json");
     }
 
-    /** The folder whose context needs no naming. */
+    /** The default folder for the context. */
     static Path usualFolder() {
         return FileAccessCheck.home().resolve(".config/holdfast");
     }

@@ -12,7 +12,7 @@ import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
 import picocli.CommandLine.Spec;
 
-/** Prints what lets a shell complete {@code holdfast}. */
+/** Prints the shell completion script for {@code holdfast}. */
 @Command(
         name = "completion",
         description = "Print a shell completion script for bash, zsh or fish.",

@@ -20,8 +20,8 @@ import picocli.CommandLine;
 import picocli.CommandLine.Model.CommandSpec;
 
 /**
- * A command that a server may run for a user, as the web console does. The table {@code offers.txt} allows it; what it
- * takes is read from the command itself, when first asked. Thread-safe.
+ * A command that a server may run for a user, as the web console does. It must be listed in {@code offers.txt}; its parameters are
+ * read lazily from the command itself. Thread-safe.
  */
 public final class ConsoleCommand {
     private static final Map<String, ConsoleCommand> ALL = new LinkedHashMap<>();

@@ -32,7 +32,7 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Option;
 
-/** Puts clients into dedup domains, for one command: finds keys, makes private ones, and signs moves. */
+/** Assigns clients to dedup domains during one command: looks up keys, creates private ones, and signs moves. */
 final class DedupDomainAssigner {
     static final String FIELD = "domainKey";
 

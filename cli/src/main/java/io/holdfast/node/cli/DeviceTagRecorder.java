@@ -20,8 +20,8 @@ import java.util.stream.Collectors;
 import java.util.stream.Gatherers;
 
 /**
- * Records the tags that devices have reported in one group restore. That job has ended, and no device is asked again: what is
- * recorded is what an operator could read.
+ * Records the tags that devices have reported in one group restore. Devices are not queried again, so the recorded tags are exactly
+ * those that the operator could review.
  */
 final class DeviceTagRecorder {
     /** Clients in one request. */

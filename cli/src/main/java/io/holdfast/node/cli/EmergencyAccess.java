@@ -21,7 +21,7 @@ import java.util.List;
 import java.util.function.Consumer;
 
 /**
- * An operator's access from a node's folder and the passphrase alone. It asks no site for it, so none has to be active.
+ * Obtains operator access from a node's folder and the passphrase alone. Works without an active site.
  *
  * @param home the node's folder, which has the sealed issuer
  */

@@ -1,6 +1,6 @@
 package io.holdfast.node.cli;
 
-/** What the exit code of {@code holdfast} says. */
+/** The exit codes of {@code holdfast}. */
 public final class ExitCode {
     /** Done. */
     public static final int DONE = 0;
@@ -17,7 +17,7 @@ public final class ExitCode {
     /** May have been done: look first, then repeat. Or complete, and not green yet. */
     public static final int UNKNOWN = 4;
 
-    /** Of {@code status} alone: it was shown, and something in the cluster needs somebody. */
+    /** Only from {@code status}: the command succeeded, but the cluster needs attention. */
     public static final int NEEDS = 5;
 
     /** Done, but things were left out: the job's log names them. */

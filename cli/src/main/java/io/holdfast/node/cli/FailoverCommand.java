@@ -18,7 +18,7 @@ import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
 
-/** Takes over at the other site. */
+/** Fails over to the other site. */
 @Command(
         name = "failover",
         description = {

@@ -13,7 +13,7 @@ import java.util.Locale;
 import java.util.Objects;
 import java.util.UUID;
 
-/** Prints failovers for people. */
+/** Prints failover information as text. */
 final class FailoverPrinter {
     private FailoverPrinter() {}
 

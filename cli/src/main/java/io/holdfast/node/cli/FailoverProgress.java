@@ -10,9 +10,8 @@ import java.util.function.Function;
 import java.util.function.Supplier;
 
 /**
- * Prints each step of a failover or switchover to stderr once, as it ends. While the request is
- * outstanding a thread of its own asks the same node how far it is, one question at a time, until the
- * request has ended; what becomes of the questions changes nothing for the request.
+ * Prints each step of a failover or switchover to stderr once, as it ends. While the request is outstanding, a background thread
+ * polls the same node, one call at a time. Polling failures do not affect the request.
  */
 final class FailoverProgress {
     private static final long POLL_MILLIS = 300;

@@ -7,7 +7,7 @@ import java.util.List;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Option;
 
-/** Collects garbage, or says why every byte stays. */
+/** Runs garbage collection, or explains why data is kept. */
 @Command(
         name = "gc",
         description = {

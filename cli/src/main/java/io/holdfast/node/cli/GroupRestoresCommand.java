@@ -30,7 +30,7 @@ import picocli.CommandLine.Parameters;
             "         holdfast group restores 0192 --record-tags"
         })
 final class GroupRestoresCommand extends ApiCommand {
-    /** Of a larger group, a restore prints only the devices that need somebody. */
+    /** Of a larger group, a restore prints only the devices that need attention. */
     private static final int FEW = 50;
 
     /** How long no node may answer. The job outlives a failover, and this command may. */

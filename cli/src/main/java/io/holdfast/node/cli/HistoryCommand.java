@@ -10,7 +10,7 @@ import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Option;
 
-/** Shows what became of backups, by client or by day, and when the stores are full. */
+/** Shows backup outcomes by client or by day, and the capacity forecast. */
 @Command(
         name = "history",
         description = "Show job results and storage use by client and day, or a capacity forecast.",

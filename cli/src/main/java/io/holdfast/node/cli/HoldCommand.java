@@ -12,7 +12,7 @@ import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
 
-/** Legal holds: what they name does not expire. */
+/** Commands for legal holds, which keep backups from expiring. */
 @Command(
         name = "hold",
         description = {"Legal holds: keep backups from expiring, by policy or manually."},

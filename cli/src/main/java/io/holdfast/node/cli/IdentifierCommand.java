@@ -31,7 +31,7 @@ import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
 import picocli.CommandLine.Spec;
 
-/** Identifiers: what they say, and how they are dialled. */
+/** Commands to parse and resolve identifiers. */
 @Command(
         name = "identifier",
         description = "Parse job identifiers and show the addresses they resolve to.",

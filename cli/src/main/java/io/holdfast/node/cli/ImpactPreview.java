@@ -61,7 +61,7 @@ record ImpactPreview(ForecastView forecast) {
         return text.toString();
     }
 
-    /** What the record would refuse, a line each. */
+    /** What the cluster state would refuse, a line each. */
     String refusals() {
         StringBuilder text = new StringBuilder();
         forecast.refused().stream()
@@ -75,7 +75,7 @@ record ImpactPreview(ForecastView forecast) {
         return text.toString();
     }
 
-    /** Goes on when the record takes the changes, and who asks for them wants what they cost. */
+    /** Goes on when the cluster state takes the changes, and who asks for them wants what they cost. */
     void accept(ClusterClient cluster, ConfirmationOptions confirmation, CommandOutput output) {
         if (!forecast.refused().isEmpty()) {
             throw new CliException(

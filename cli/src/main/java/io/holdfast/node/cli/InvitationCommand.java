@@ -10,7 +10,7 @@ import java.util.List;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Parameters;
 
-/** Invitations: the lines to paste that nobody has finished with. */
+/** Commands for pending invitations. */
 @Command(
         name = "invitation",
         description = "Invitations: join commands that were issued and not yet used.",

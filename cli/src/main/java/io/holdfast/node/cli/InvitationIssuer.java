@@ -43,7 +43,7 @@ import java.util.UUID;
 import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
-/** Invites agents, nodes and operators: makes a token, seals a parcel under it, and writes the invitation (ADR 12). */
+/** Invites agents, nodes and operators: creates a token, encrypts a payload with it, and stores the invitation (ADR 12). */
 final class InvitationIssuer {
     private final ClusterClient cluster;
     private final Duration valid;
@@ -248,7 +248,7 @@ final class InvitationIssuer {
     }
 
     /**
-     * Invites a node that the MBR lists. Its storage's port and device are those of the record: for a storage node, those of its site.
+     * Invites a node that the MBR lists. Its storage's port and device are those of the cluster state: for a storage node, those of its site.
      *
      * @param issuer the same as {@code members}, sealed
      * @param first whether it has never run
@@ -287,7 +287,7 @@ final class InvitationIssuer {
                 host + ", as root, with the server installed");
     }
 
-    /** Records an operator under this id, and invites him. */
+    /** Records and invites an operator with this id. */
     Saved<JoinCommandLine> operator(
             String name, UUID id, CertificateAuthority members, EscrowedFiles issuer)
             throws IOException {

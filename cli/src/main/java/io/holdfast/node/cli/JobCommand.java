@@ -25,7 +25,7 @@ import picocli.CommandLine.Command;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
 
-/** A job as what it is: a pair of an input and an output. */
+/** Commands for jobs that are specified as a pair of input and output identifiers. */
 @Command(
         name = "job",
         description = "Low-level jobs, defined by an input and an output identifier.",

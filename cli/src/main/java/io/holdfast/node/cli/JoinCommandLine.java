@@ -14,11 +14,11 @@ import java.util.Objects;
 import java.util.stream.Collectors;
 
 /**
- * The shell command to paste so that a machine or a person joins. The token is given by {@code echo}, which
- * is part of the shell, so that it stands in no list of processes.
+ * The shell command to paste so that a machine or a person joins. The token is passed through the shell builtin {@code echo}, so it
+ * never appears in the process list.
  *
  * @param invitation its name
- * @param where the machine, for people
+ * @param where the machine, for display
  * @param line to paste
  * @param token the one in the line, for programs
  * @param until when it expires
@@ -93,7 +93,7 @@ record JoinCommandLine(String invitation, String where, String line, String toke
         return "https://" + door + "/join/" + token.invitation();
     }
 
-    /** For people. */
+    /** For display. */
     String text() {
         return "Paste this on "
                 + where

@@ -14,7 +14,7 @@ import java.util.Arrays;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Option;
 
-/** The options of commands that need the sealed issuer of members. */
+/** The options of commands that need the encrypted CA for member certificates. */
 final class MemberIssuerOptions {
     @Option(
             names = "--cluster-dir",

@@ -28,7 +28,7 @@ import picocli.CommandLine.Command;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
 
-/** The method repository: what it has, and which agent has what. */
+/** Commands for the method repository and the versions installed on agents. */
 @Command(
         name = "method",
         description = "Backup methods: signed plugin packages and their rollout to clients.",

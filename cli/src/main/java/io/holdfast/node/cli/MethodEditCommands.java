@@ -26,7 +26,7 @@ import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
 
-/** The commands that change which packages there are, and who gets them. Each signs one statement. */
+/** The commands that change the available packages and their rollout. Each signs one statement. */
 final class MethodEditCommands {
     private static final int FIRST_PERCENT = 5;
 
@@ -192,7 +192,7 @@ final class MethodEditCommands {
                     Objects.requireNonNullElse(percent, replaces ? FIRST_PERCENT : 100));
         }
 
-        /** Gives the package to every node, before the record names it. @return a line for each that lacks it */
+        /** Gives the package to every node, before the cluster state names it. @return a line for each that lacks it */
         private static List<String> upload(
                 MethodRepository repository,
                 Path path,

@@ -20,13 +20,13 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.TreeMap;
 
-/** The method repository, as a command reads and signs it. What a node shows counts only as far as it is signed. */
+/** Reads and signs the method repository's statements for commands. Trusts a node's data only where it is signed. */
 final class MethodRepository {
     private final ClusterClient cluster;
     private final Map<String, Entry> entries = new TreeMap<>();
 
     /**
-     * A statement in the record.
+     * A statement in the cluster state.
      *
      * @param version of its resource
      * @param signer empty when agents refuse it

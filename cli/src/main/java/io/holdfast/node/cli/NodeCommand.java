@@ -19,7 +19,7 @@ import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
 
-/** Nodes: which there are, and who of them is trusted. */
+/** Commands to manage nodes and their certificates. */
 @Command(
         name = "node",
         description = "Nodes: list, add, remove, revoke and re-enrol them.",

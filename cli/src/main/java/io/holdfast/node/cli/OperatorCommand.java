@@ -32,7 +32,7 @@ import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
 
-/** Operators: who may command this cluster. */
+/** Commands to manage the cluster's operators. */
 @Command(
         name = "operator",
         description = "Operators: who may use the command line on this cluster.",
@@ -44,7 +44,7 @@ import picocli.CommandLine.Parameters;
         },
         footer = {"", "Example: holdfast operator list"})
 final class OperatorCommand {
-    /** Lists an operator, with the end of his certificate. */
+    /** Records an operator and the certificate's expiry. */
     static Saved<ResourceView> record(
             ClusterClient cluster, UUID id, String name, X509Certificate certificate) {
         Resource resource =

@@ -27,7 +27,7 @@ import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
 import picocli.CommandLine.Spec;
 
-/** Makes an operator where none is left. */
+/** Creates an operator when all operator credentials are lost. */
 @Command(
         name = "recover",
         description = {

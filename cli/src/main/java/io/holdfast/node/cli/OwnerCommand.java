@@ -35,7 +35,7 @@ import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
 
-/** Data owners. {@link ResourceCommands} brings the commands that change them. */
+/** Commands for data owners. {@link ResourceCommands} supplies those that edit them. */
 @Command(
         name = "owner",
         subcommands = {

@@ -12,8 +12,8 @@ import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
 /**
- * Finds the database backup that covers a point in time. Each backup has the dump before it and the logs since, so it is the
- * first one that has ended after that moment.
+ * Finds the database backup that covers a point in time. Each backup contains the previous dump and the logs since, so this is the
+ * first one that ended after that time.
  */
 final class PitrBackupSelector {
     /** The name by which a dump tells when it ended. */

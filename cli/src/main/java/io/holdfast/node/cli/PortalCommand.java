@@ -32,7 +32,7 @@ import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
 
-/** The data owners' portal: running one, and who is one. */
+/** Commands to run and manage the data owners' portals. */
 @Command(
         name = "portal",
         description = "Run the data owners' portal until it is stopped (SIGTERM).",

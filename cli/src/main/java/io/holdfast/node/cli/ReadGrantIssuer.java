@@ -9,8 +9,8 @@ import java.util.UUID;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Lets one client's agents read a data piece of another. Its key is opened here, with the passphrase, and
- * sealed for them: no server ever has it.
+ * Grants one client's agents read access to another client's piece. The key is decrypted here with the passphrase and re-encrypted
+ * for those agents, so no server sees it.
  */
 final class ReadGrantIssuer {
     private ReadGrantIssuer() {}

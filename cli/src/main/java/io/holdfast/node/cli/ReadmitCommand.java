@@ -17,7 +17,7 @@ import java.util.TreeSet;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Option;
 
-/** Admits a node again that has lost its promise or its role. */
+/** Readmits a node that has lost its stored epoch promise or role. */
 @Command(
         name = "readmit",
         description = {

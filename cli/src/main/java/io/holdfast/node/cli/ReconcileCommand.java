@@ -11,7 +11,7 @@ import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
 
-/** Shows what became of a site that returned. */
+/** Shows the reconciliation of a site that returned after a failover. */
 @Command(
         name = "reconcile",
         description = {

@@ -8,7 +8,7 @@ import java.util.Map;
 import java.util.TreeMap;
 import java.util.function.Consumer;
 
-/** The actions and findings of a {@link RecoveryRunner} command, for people and for programs. For one thread. */
+/** The actions and findings of a {@link RecoveryRunner} command, for people and for programs. Not thread-safe. */
 public final class RecoveryReport {
     private static final int MAX_NAMED = 100;
     private static final int MAX_CHARS = 1_000;

@@ -11,8 +11,8 @@ import java.util.Set;
 import java.util.function.Consumer;
 
 /**
- * What the commands run that work on a node's own files. Found by {@link java.util.ServiceLoader}. Each method
- * blocks, tells its {@link RecoveryReport} as it goes, and refuses by an {@link io.holdfast.node.api.ApiException}.
+ * Implements the commands that work on a node's local files. Found by {@link java.util.ServiceLoader}. Methods block, write
+ * progress to a {@link RecoveryReport}, and fail with an {@link io.holdfast.node.api.ApiException}.
  */
 public interface RecoveryRunner {
     /**
@@ -24,7 +24,7 @@ public interface RecoveryRunner {
      * @param operator name of the operator who is made
      * @param reason why, for the audit; maybe empty
      * @param lost other nodes of the site whose disks are lost, too
-     * @param above an epoch that somebody is known to have obeyed
+     * @param above an epoch that somebody is known to have accepted
      */
     record Request(
             Path folder,
@@ -36,15 +36,15 @@ public interface RecoveryRunner {
             Optional<Epoch> above) {}
 
     /**
-     * Makes this machine a node that was lost.
+     * Recovers a lost node on this machine.
      *
-     * @param confirm is told what cannot be undone, before that is done; throws when it shall not be
+     * @param confirm called with a description of an irreversible step before it runs; throws to abort
      */
     void recover(UnlockedMbr mbr, Request wish, Consumer<String> confirm, RecoveryReport findings)
             throws IOException, ConfigException, InterruptedException;
 
     /**
-     * Plays a recovery through in a sandbox, and changes nothing else.
+     * Dry-runs a recovery in a sandbox, changing nothing else.
      *
      * @param store to recover from; empty: from the nodes that run
      * @param samples how many backups of that store are read to their last byte

@@ -28,7 +28,7 @@ import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
 import picocli.CommandLine.Spec;
 
-/** Plays a failover through beside production. */
+/** Runs a DR rehearsal alongside production. */
 @Command(
         name = "rehearse",
         description = {

@@ -15,7 +15,7 @@ import picocli.CommandLine.Command;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
 
-/** The Replication resource: which endpoint stands for which at DR. */
+/** Commands for the Replication table, which maps local endpoints to DR endpoints. */
 @Command(
         name = "replication",
         description = "The Replication table: maps local addresses to their DR addresses.",

@@ -30,8 +30,8 @@ import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.Parameters;
 
 /**
- * {@code add}, {@code set}, {@code show}, {@code list} and {@code remove} for each type of resource. They are made from
- * {@link ResourceKind}; where a type has a command of its own for one of them, as {@code client add}, that one stays.
+ * Generates {@code add}, {@code set}, {@code show}, {@code list} and {@code remove} for each {@link ResourceKind}. A type's own
+ * command, such as {@code client add}, takes precedence.
  */
 final class ResourceCommands {
     private ResourceCommands() {}

@@ -14,7 +14,7 @@ import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
 
-/** How long data stays. */
+/** Commands for backup retention. */
 @Command(
         name = "retention",
         description = {

@@ -53,7 +53,7 @@ final class RevokeSupport {
                         new CertificateApi.Revoke(signed, cluster.context().operator(), reason)));
     }
 
-    /** What the record says is revoked. */
+    /** What the cluster state says is revoked. */
     static RevocationLookup known(ClusterClient cluster) {
         Map<String, Instant> until = new HashMap<>();
         for (ResourceView view :

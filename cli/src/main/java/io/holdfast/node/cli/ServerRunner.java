@@ -2,7 +2,7 @@ package io.holdfast.node.cli;
 
 import io.holdfast.node.config.NodeConfig;
 
-/** What {@code holdfast server} runs. Found by {@link java.util.ServiceLoader}. */
+/** The implementation of {@code holdfast server}. Found by {@link java.util.ServiceLoader}. */
 public interface ServerRunner {
     /**
      * Runs a node until it is told to end.

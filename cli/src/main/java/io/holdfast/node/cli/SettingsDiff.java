@@ -15,8 +15,8 @@ import java.util.TreeSet;
 import java.util.stream.Collectors;
 
 /**
- * The differences between a reference device's settings and those that a group was given last. A thief may have chosen them, so nothing
- * is left out, and no name or value makes a line of its own. Pure.
+ * The differences between a reference device's settings and those that a group was given last. An attacker may control them, so
+ * nothing is omitted and no name or value can inject a line. Pure.
  *
  * @param before empty where nothing is known of that
  */

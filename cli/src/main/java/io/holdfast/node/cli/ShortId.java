@@ -10,7 +10,7 @@ import java.util.function.Supplier;
 import java.util.stream.Stream;
 import picocli.CommandLine;
 
-/** An id as a person types it: all of it, or a beginning of at least four characters that no other one has. */
+/** An id as a user types it: complete, or a unique prefix of at least four characters. */
 record ShortId(String text) {
     /** So many of the newest jobs are searched for a beginning. */
     private static final int MOST = 20_000;

@@ -37,7 +37,7 @@ import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
 
-/** What can be said of a site. */
+/** Commands to manage sites. */
 @Command(
         name = "site",
         description = "Add the DR site or a witness, remove one, or declare a site lost.",

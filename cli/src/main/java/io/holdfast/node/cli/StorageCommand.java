@@ -21,7 +21,7 @@ import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
 import picocli.CommandLine.Spec;
 
-/** The storages, and the loss of one whose site lives. */
+/** Commands for storage services, including the loss of one whose site is still up. */
 @Command(
         name = "storage",
         description = {

@@ -18,7 +18,7 @@ import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
 
-/** Storage nodes come and go. The other nodes of a site are its quorum, and stay. */
+/** Adds and removes storage nodes. A site's other nodes form its quorum and cannot be removed. */
 final class StorageNodeCommands {
     private StorageNodeCommands() {}
 

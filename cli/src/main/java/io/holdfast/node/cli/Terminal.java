@@ -4,7 +4,7 @@ import java.io.Console;
 import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 
-/** A terminal at which a person can be asked. */
+/** An interactive terminal for prompting the user. */
 interface Terminal {
     /** What is typed after the prompt; null at the end of input. */
     @Nullable String readLine(String prompt);

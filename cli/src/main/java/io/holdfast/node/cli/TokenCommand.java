@@ -21,7 +21,7 @@ import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
 
-/** API tokens: how scripts ask without a certificate. */
+/** Commands for API tokens, which let scripts authenticate without a certificate. */
 @Command(
         name = "token",
         description = "API tokens for scripts, each with a role and an expiry date.",

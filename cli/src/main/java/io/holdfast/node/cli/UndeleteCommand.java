@@ -10,7 +10,7 @@ import picocli.CommandLine.Command;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
 
-/** Takes back what was to end. */
+/** Cancels a pending expiry or release of a hold. */
 @Command(
         name = "undelete",
         description = {

@@ -6,7 +6,7 @@ import java.util.Objects;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Option;
 
-/** Says how a cluster comes to the version of this program. */
+/** Shows the steps to upgrade a cluster to this program's version. */
 @Command(
         name = "upgrade",
         description = {

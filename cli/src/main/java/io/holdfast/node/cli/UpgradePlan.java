@@ -10,7 +10,7 @@ import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Which nodes are still to be upgraded, and whether the next one can be now.
+ * The plan of a rolling upgrade: the remaining nodes, and whether the next one can be upgraded now.
  *
  * @param target the version that all are to run
  * @param nodes all of them, in the order of their upgrade: who writes the log comes after all who read it

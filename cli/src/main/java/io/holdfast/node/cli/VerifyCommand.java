@@ -14,7 +14,7 @@ import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Option;
 
-/** Reads the stores of both sites through. */
+/** Verifies the stores of both sites. */
 @Command(
         name = "verify",
         description = {

@@ -1,6 +1,6 @@
 /**
- * The {@code holdfast} command: one class per command, all of them clients of the REST API except
- * {@code init}, {@code server}, {@code agent} and {@code identifier parse}.
+ * The {@code holdfast} command line; start at {@code HoldfastCommand}. Most commands extend {@code ApiCommand} and call the REST
+ * API. Others, such as {@code init}, {@code server}, {@code agent} and the recovery commands, work locally.
  */
 @NullMarked
 package io.holdfast.node.cli;

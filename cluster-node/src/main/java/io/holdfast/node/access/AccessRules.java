@@ -29,7 +29,7 @@ import java.util.UUID;
 import java.util.function.BiFunction;
 import java.util.function.Function;
 
-/** The {@link Authorizer}'s table of who may make which call, by method name. What is not named is for administrators. */
+/** The {@link Authorizer}'s permission table, by method name. Unlisted calls are for administrators only. */
 final class AccessRules {
     private final Map<String, BiFunction<ClientScope, Apis.Call, Object>> rules = new HashMap<>();
 

@@ -36,9 +36,8 @@ import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
 /**
- * Holds dangerous calls until two people have signed them (ADR 17). It stands behind the {@link Authorizer}: what is asked
- * here is allowed. Only the leader decides, and one call at a time, for two changes that are harmless alone may not be so
- * together. Thread-safe.
+ * Holds dangerous calls until two users have approved them (ADR 17). Runs after the {@link Authorizer}. Only the leader decides,
+ * one call at a time, since two individually harmless changes may be harmful together. Thread-safe.
  */
 public final class ApprovalGate implements ApprovalApi {
     private static final int MOST_WAITING = 50;
@@ -170,7 +169,7 @@ public final class ApprovalGate implements ApprovalApi {
         });
     }
 
-    /** Whoever asks for the same again is told of the request that he has. */
+    /** A repeated request by the same user returns the existing one. */
     private Saved<Request> ask(String call, String argument, ApprovalReason danger) {
         ApprovalQuorum tally = tally();
         Approver by = Approver.of(caller());

@@ -157,7 +157,7 @@ final class ApprovalQuorum {
                 .filter(_ -> isOn() && !people().contains(signer));
     }
 
-    /** As a caller sees it. A read is not signed, so he is taken for the one of his name. */
+    /** The request as a caller sees it. Reads are unsigned, so the caller is matched by name. */
     ApprovalApi.Request view(ApprovalRequest request, Caller caller) {
         Approver signer =
                 Stream.concat(request.signers().stream(), people().stream())

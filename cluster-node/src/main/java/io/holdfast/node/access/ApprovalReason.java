@@ -29,7 +29,7 @@ import org.jspecify.annotations.Nullable;
 /**
  * The reason why a call needs a second person's approval.
  *
- * @param what goes on after "asks to"
+ * @param what the action, phrased to follow "asks to"
  * @param harm a sentence each
  * @param details all that would change
  * @param reason in the words of who asks
@@ -37,7 +37,7 @@ import org.jspecify.annotations.Nullable;
 record ApprovalReason(String what, List<String> harm, List<String> details, String reason) {
     private static final int MOST_SAID = 300;
 
-    /** Names and reasons may be a thief's: each text is one line. */
+    /** Names and reasons are untrusted, so each is reduced to one line. */
     ApprovalReason {
         what = LogSanitizer.of(what, MOST_SAID);
         harm = harm.stream().map(line -> LogSanitizer.of(line, Integer.MAX_VALUE)).toList();
@@ -71,7 +71,7 @@ record ApprovalReason(String what, List<String> harm, List<String> details, Stri
     }
 
     /**
-     * Empty for a call that is harmless as the record stands.
+     * Empty for a call that is harmless as the cluster state stands.
      *
      * @param node asked whose pieces are to expire
      */

@@ -16,14 +16,14 @@ import java.util.UUID;
 import java.util.stream.Stream;
 
 /**
- * The typed view of a resource of type {@code approval}: a request as the record keeps it. Only the leader writes one.
+ * An approval request: the typed view of a resource of type {@code approval}. Only the leader writes one.
  *
  * @param version of the resource that it was read from
  * @param call the name of a method of {@link NodeApi}, or {@link #ON}, {@link #OFF} or {@link #JOIN}
  * @param argument of that method, as JSON
- * @param rights of who asked: it is carried out with these
- * @param signers who asked, then who approved
- * @param state never LAPSED: that is told by the clock
+ * @param rights the requester's, with which the call is executed
+ * @param signers the requester, then the approvers
+ * @param state never LAPSED: that is derived from the time
  */
 record ApprovalRequest(
         UUID id,
@@ -59,7 +59,7 @@ record ApprovalRequest(
                 info.string("outcome"));
     }
 
-    /** Refused by the record when somebody else has written it since it was read. */
+    /** Refused by the cluster state when somebody else has written it since it was read. */
     StateCommand.PutResource write() {
         Map<String, String> info = new HashMap<>();
         info.put("call", call);

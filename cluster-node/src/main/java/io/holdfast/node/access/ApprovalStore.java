@@ -12,13 +12,13 @@ import java.util.function.Supplier;
 
 /** The cluster state and its leader, as {@link ApprovalGate} needs them. */
 public interface ApprovalStore {
-    /** What is applied here. */
+    /** The locally applied cluster state. */
     ClusterState state();
 
-    /** Does something at the leader of the active site: there, or here. */
+    /** Runs an operation at the leader of the active site, which may be this node. */
     <T> T atLeader(Function<NodeApi, T> there, Supplier<T> here);
 
-    /** Writes in order, whatever the ack policy: what waits may be the wish to change that. */
+    /** Writes in order, bypassing the ack policy, since the pending request may be to change that policy. */
     Saved<?> write(List<StateCommand> commands);
 
     /** That of a running node. */

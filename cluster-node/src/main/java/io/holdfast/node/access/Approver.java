@@ -12,7 +12,7 @@ import java.util.List;
 import java.util.stream.Collectors;
 
 /**
- * A person who has signed an approval request. Only the key tells a person: whoever has the passphrase can have a certificate of any name.
+ * A signer of an approval request. Identified by key, since the passphrase can issue a certificate for any name.
  *
  * @param key the public one, in base64
  * @param since when the certificate begins: what revocations go by

@@ -10,16 +10,16 @@ import java.time.InstantSource;
 import java.util.function.Supplier;
 
 /**
- * Authorizes API calls: the one place where a person's rights are checked. Administrators pass, and nodes, which the REST server has let
- * in for their few calls; for data owners the {@link OwnerAccessRules} decide, and for everybody else the {@link AccessRules}. A call
- * without a {@link Caller} is refused. Thread-safe.
+ * Authorizes API calls; the only place where user permissions are checked. Administrators always pass, as do nodes, whose calls the
+ * REST server restricts. {@link OwnerAccessRules} apply to data owners, and {@link AccessRules} to everyone else. A call without a
+ * {@link Caller} is refused. Thread-safe.
  */
 public final class Authorizer {
     private static final AccessRules RULES = new AccessRules();
 
     private Authorizer() {}
 
-    /** A node, as far as the current caller may use it. */
+    /** Wraps a node's API so that each call is authorized for the current caller. */
     public static NodeApi before(NodeApi node, Supplier<ClusterState> record, InstantSource clock) {
         return Apis.answering(call -> {
             Caller caller =

@@ -132,7 +132,7 @@ final class ClientScope {
         return api;
     }
 
-    /** @param deed goes on after "may not" */
+    /** @param deed the action, phrased to follow "may not" */
     ApiException refusal(String deed) {
         String roles =
                 Arrays.stream(Rights.Role.values())

@@ -35,14 +35,14 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The {@link Authorizer}'s rules for data owners: a few calls, about their own clients. What is
- * somebody else's is answered exactly as what is not there. For one call.
+ * The {@link Authorizer}'s rules for data owners: a few calls, about their own clients. Other owners' objects are reported exactly
+ * like nonexistent ones. One instance per call.
  */
 final class OwnerAccessRules {
     /** Of one client within 24 hours. Where a policy counts backups, each new one ends an old one. */
     static final int BACKUPS_A_DAY = 3;
 
-    /** The same of all jobs, however they end: the record keeps only so many. */
+    /** The same of all jobs, however they end: the cluster state keeps only so many. */
     static final int JOBS_A_DAY = 60;
 
     private static final int MOST_PIECES = 500;

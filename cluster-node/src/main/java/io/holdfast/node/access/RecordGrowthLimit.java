@@ -15,8 +15,8 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Limits how far non-administrators may grow the cluster state, which every node holds in memory. What makes it no larger
- * is always taken, and so is what administrators and schedules add.
+ * Limits how far non-administrators may grow the cluster state, which every node holds in memory. Writes that do not grow it, and
+ * those of administrators and schedules, are always accepted.
  */
 final class RecordGrowthLimit {
     /** Of all resources but those of data owners and users, which have bounds of their own, by {@link #weight}: some 12,000 clients. */
@@ -25,7 +25,7 @@ final class RecordGrowthLimit {
     /** Of the identifiers of all jobs, in characters: thrice what the usual ones take. */
     static final long JOBS = 16 << 20;
 
-    /** Jobs that name no more than this cannot fill the record, which forgets the oldest. */
+    /** Jobs that name no more than this cannot fill the cluster state, which forgets the oldest. */
     private static final int USUAL_CHARS = 500;
 
     private static final Set<Resource.Type> APART =

@@ -31,8 +31,8 @@ import java.util.UUID;
 import java.util.stream.Stream;
 
 /**
- * Decides which resources a non-administrator may write, by type and by a client's old and new values. No write
- * may give him, or a machine of his, more than he has. Pure.
+ * Decides which resources a non-administrator may write, by type and by a client's old and new values. No write may escalate the
+ * privileges of the user or the user's machines. Pure.
  */
 final class ResourceWriteRules {
     private static final String AGENT = PeerIdentity.AGENT + "/";
@@ -128,7 +128,7 @@ final class ResourceWriteRules {
                         .isPresent();
     }
 
-    /** Whoever takes an invitation is that client. And it must end when who invites is revoked, so it names him, and no later day. */
+    /** An invitation grants the client's identity. It must end when the inviter is revoked, so it names the inviter and no future date. */
     private void requireForNewClient(Invitation invitation) {
         Resource client = added.get(invitation.subject());
         requireNot(

@@ -244,7 +244,7 @@ final class ScopedViews {
 
     // ---------------------------------------------------------------- jobs
 
-    /** Asks for ever more, until enough of them are the caller's, or the record has no more. */
+    /** Asks for ever more, until enough of them are the caller's, or the cluster state has no more. */
     static List<JobView> jobs(ClientScope scope, Requests.JobFilter filter) {
         NodeApi api = filter.client() == null ? scope.api() : scope.forClient(filter.client());
         int wanted = Math.max(1, filter.limit());

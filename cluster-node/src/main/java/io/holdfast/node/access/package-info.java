@@ -1,6 +1,6 @@
 /**
- * Who may do what. Begin at {@link io.holdfast.node.access.Authorizer}, which every call passes; a new call gets its line in
- * {@code AccessRules}, or is for administrators alone.
+ * Authorization and two-person approval. Start at {@link io.holdfast.node.access.Authorizer}, which checks every call. A new call
+ * is restricted to administrators unless it has an entry in {@code AccessRules}.
  */
 @NullMarked
 package io.holdfast.node.access;

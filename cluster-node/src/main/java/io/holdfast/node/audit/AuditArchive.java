@@ -23,9 +23,8 @@ import java.util.UUID;
 import java.util.stream.Stream;
 
 /**
- * This node's copy of the whole audit log: a file for each part, named by its first entry. Nothing in it is believed unless the
- * record proves it, and nothing is thrown away: a file that says something else is first copied into the folder {@code aside}.
- * One thread at a time may write.
+ * This node's copy of the full audit log: one file per part, named by its first entry. Content is trusted only if it matches the
+ * hashes in the cluster state. A mismatching file is copied to {@code aside} before it is replaced. Single writer.
  */
 final class AuditArchive {
     private static final int MOST_BYTES = AuditEntry.PART * NotedDeed.MOST_CHARS;
@@ -74,8 +73,8 @@ final class AuditArchive {
     }
 
     /**
-     * Makes the file of a part say what the record proves, durably. Where it goes on beyond the newest part's lines, it stays: a
-     * record that is read from disk, or catches up, knows less for a while.
+     * Makes the file of a part say what the cluster state proves, durably. Where it goes on beyond the newest part's lines, it
+     * stays: a record that is read from disk, or catches up, knows less for a while.
      *
      * @return whether it was damaged: it had lines that no failover explains
      */
@@ -152,7 +151,7 @@ final class AuditArchive {
                 bytes);
     }
 
-    /** The oldest deeds that a failover left behind and that the chain still lacks; none when all have entered. */
+    /** The oldest events that a failover left behind and that the chain still lacks; none when all have entered. */
     List<NotedDeed> toCarry(AuditChain chain, int most) throws IOException {
         List<Path> files;
         try (Stream<Path> all = Files.list(folder.resolve("aside"))) {

@@ -40,8 +40,8 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Describes an API call for the audit log. Only fields that are known to be no secret are told, so a new call leaks nothing;
- * names of files within a backup are secrets. Pure.
+ * Describes an API call for the audit log. Only fields known not to be secret are included, so a new call leaks nothing. File names
+ * within backups are secret. Pure.
  */
 final class AuditDescriptions {
     /** Where a method's name does not say it. */
@@ -108,7 +108,7 @@ final class AuditDescriptions {
 
     private AuditDescriptions() {}
 
-    /** What a call asks for, as if it were done: one deed, or one for each resource. */
+    /** What a call asks for, as if it were done: one event, or one for each resource. */
     static List<Deed> asked(
             String who, String method, @Nullable Object request, ClusterState before) {
         return switch (request) {
@@ -129,7 +129,7 @@ final class AuditDescriptions {
         return new Deed(who, ACTIONS.getOrDefault(method, words(method)), "", Deed.Result.DONE, "");
     }
 
-    /** All that a call asks for, in one deed. */
+    /** All that a call asks for, in one event. */
     static Deed together(List<Deed> asked) {
         return asked.size() == 1
                 ? asked.getFirst()
@@ -200,7 +200,7 @@ final class AuditDescriptions {
         };
     }
 
-    /** All that is evidence: the record keeps only the newest verdicts. */
+    /** All that is evidence: the cluster state keeps only the newest verdicts. */
     private static Deed judged(Deed asked, OwnerApi.Verdict verdict) {
         OwnerApi.Judgement said = verdict.judgement();
         OwnerApi.RestoreTest test = said.test();

@@ -15,9 +15,8 @@ import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.Supplier;
 
 /**
- * Audits each call by which a person changes something, whatever its outcome. The node that gives the answer notes it; one that
- * has sent it on does so only when no answer came. So each is noted once, and no node hides a change by sending it on.
- * Thread-safe.
+ * Audits each call by which a person changes something, whatever its outcome. The node that serves the call logs it; a forwarding
+ * node does so only if it gets no response. So each call is logged once, and forwarding cannot hide it. Thread-safe.
  */
 public final class AuditInterceptor {
     /** They have a body, and change nothing that counts: a package does only when a statement names it. */
@@ -35,7 +34,7 @@ public final class AuditInterceptor {
     private final AuditSpool spool;
     private final Supplier<ClusterState> record;
 
-    /** A verification is asked for again and again, to learn how far it is. */
+    /** A verification is asked for repeatedly, to learn how far it is. */
     private final Set<List<Object>> polled = ConcurrentHashMap.newKeySet();
 
     private AuditInterceptor(NodeApi inner, AuditSpool spool, Supplier<ClusterState> record) {

@@ -44,7 +44,7 @@ public final class AuditLogSync implements AutoCloseable {
     private final AuditArchive archive;
     private final InstantSource clock;
 
-    /** Parts whose files are not what the record proves, each with the time from which to ask for it. */
+    /** Parts whose files are not what the cluster state proves, each with the time from which to ask for it. */
     private final Map<Long, Instant> wanted = new java.util.concurrent.ConcurrentSkipListMap<>();
 
     private final Object entering = new Object();
@@ -132,7 +132,7 @@ public final class AuditLogSync implements AutoCloseable {
         return holdUp;
     }
 
-    /** Brings the archive up with the record, as far as that has the entries. @return the chain that it has followed */
+    /** Brings the archive up with the cluster state, as far as that has the entries. @return the chain that it has followed */
     synchronized AuditChain file() throws IOException {
         ClusterState state = peers.state();
         AuditChain chain = state.auditChain();
@@ -218,7 +218,7 @@ public final class AuditLogSync implements AutoCloseable {
         }
     }
 
-    /** Files the lines if the record proves them. @return whether the part is wanted no more */
+    /** Files the lines if the cluster state proves them. @return whether the part is wanted no more */
     private synchronized boolean take(long part, List<String> lines) throws IOException {
         ClusterState state = peers.state();
         if (part > state.auditChain().newestPart()) {
@@ -257,7 +257,7 @@ public final class AuditLogSync implements AutoCloseable {
         return deeds;
     }
 
-    /** At the leader: enters a node's deeds. The record lets old entries go for them, so these are filed first. */
+    /** At the leader: appends a node's events. This evicts old entries from the cluster state, so those are archived first. */
     void enter(String node, List<NotedDeed> deeds, boolean carried) throws IOException {
         synchronized (entering) {
             AuditChain chain = file();

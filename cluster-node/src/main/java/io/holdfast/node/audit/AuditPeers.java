@@ -11,13 +11,13 @@ public interface AuditPeers {
     /** This node's id. */
     String self();
 
-    /** The record as it is applied here. */
+    /** The locally applied cluster state. */
     ClusterState state();
 
     /** The node that takes writes now, which may be this one. */
     Optional<String> leader();
 
-    /** Writes into the record, which this node leads. Throws an {@code ApiException} otherwise. */
+    /** Writes into the cluster state, which this node leads. Throws an {@code ApiException} otherwise. */
     void submit(StateCommand.DeedsNoted command);
 
     /** The other nodes, but for those of a site that is abandoned. */
@@ -26,6 +26,6 @@ public interface AuditPeers {
     /** Whether another node has answered lately. */
     boolean isThere(String node);
 
-    /** Another node, asked in this one's name. */
+    /** A client for another node, with this node's identity. */
     AuditApi ask(String node);
 }

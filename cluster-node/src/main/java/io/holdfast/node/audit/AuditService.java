@@ -20,7 +20,7 @@ import java.util.Objects;
 import java.util.Optional;
 import java.util.function.Predicate;
 
-/** Answers from this node's record and archive. It shows no entry that the record does not prove. Thread-safe. */
+/** Serves audit log queries from this node's cluster state and archive. Returns only verified entries. Thread-safe. */
 final class AuditService implements AuditApi {
     private static final int PARTS_A_CALL = 20;
     private static final int MOST_PROBLEMS = 20;

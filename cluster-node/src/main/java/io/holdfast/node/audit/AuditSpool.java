@@ -21,11 +21,11 @@ import java.util.Optional;
 import java.util.stream.Stream;
 
 /**
- * Holds this node's audit entries until the cluster state has them. A <em>draft</em> is a deed that is not over: a call that runs, or a
- * sum that grows. It is on disk as it would have to enter if the process died now. Thread-safe.
+ * Holds this node's audit entries until the cluster state has them. A <em>draft</em> is an unfinished event: a running call or a
+ * growing count. It is persisted in the form that should be logged if the process crashed now. Thread-safe.
  */
 public final class AuditSpool implements Audit, AutoCloseable {
-    /** So many deeds wait at most, and refusals take no more than half of it; the rest is counted. */
+    /** The maximum number of pending events, of which refusals take at most half. The excess is only counted. */
     static final int MOST = 50_000;
 
     /** How long a request waits for the disk at most. */
@@ -45,13 +45,13 @@ public final class AuditSpool implements Audit, AutoCloseable {
     private long serial;
     private long drafts;
 
-    /** A deed that is not over, and its key in the file. */
+    /** An unfinished event, and its key in the file. */
     record Draft(String key, NotedDeed noted) {}
 
     /**
      * Goes on with what the last process has left in a folder.
      *
-     * @param wake told when something new waits
+     * @param wake notified when something new waits
      */
     public AuditSpool(Path folder, String node, InstantSource clock, Runnable wake)
             throws IOException {
@@ -103,7 +103,7 @@ public final class AuditSpool implements Audit, AutoCloseable {
         return draft;
     }
 
-    /** A call is over, and these deeds take its place. */
+    /** A call is over, and these events take its place. */
     synchronized void end(Draft draft, List<Deed> deeds) {
         deeds.forEach(deed -> add(draft.noted(), deed));
         file.remove(draft.key());
@@ -234,7 +234,7 @@ public final class AuditSpool implements Audit, AutoCloseable {
         }
     }
 
-    /** Why deeds may be lost; empty when none is. */
+    /** Why events may be lost; empty when none is. */
     synchronized String problem() {
         return waiting.size() >= MOST / 2
                 ? waiting.size()

@@ -8,8 +8,8 @@ import java.util.Map;
 import java.util.Optional;
 
 /**
- * Decides which refusals in one time window get their own audit entry, and which are summed. Each action has bounds of its own, so a
- * flood of wrong passwords hides no refused deletion. Pure, for one thread.
+ * Decides which refusals in one time window get their own audit entry, and which are summed. Limits are per action, so a flood of
+ * wrong passwords cannot hide a refused deletion. Pure; not thread-safe.
  */
 final class RefusalAggregator {
     /** The span. */

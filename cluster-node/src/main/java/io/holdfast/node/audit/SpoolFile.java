@@ -15,8 +15,8 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * A small map of lines that outlives the process. Changes are appended by a thread of its own, as {@code KEY LINE} or, for a
- * removal, {@code KEY} with a space; so a disk that is full or stands still holds nobody up. Thread-safe.
+ * A small persistent map of text lines. A background thread appends changes as {@code KEY LINE}, or {@code KEY} and a space for a
+ * removal, so a full or stalled disk blocks no caller. Thread-safe.
  */
 final class SpoolFile implements AutoCloseable {
     private static final Logger LOG = LoggerFactory.getLogger(SpoolFile.class);

@@ -1,7 +1,7 @@
 /**
- * Who did what. {@link io.holdfast.node.audit.AuditInterceptor} turns calls into deeds, the {@link io.holdfast.node.audit.AuditSpool} keeps
- * them on this node's disk, and the {@link io.holdfast.node.audit.AuditLogSync} brings them into the record's chain, and the chain into
- * this node's archive. No request waits for the record. Why it is so: ADR 19.
+ * The audit log (ADR 19). {@link io.holdfast.node.audit.AuditInterceptor} turns calls into events,
+ * {@link io.holdfast.node.audit.AuditSpool} buffers them on disk, and {@link io.holdfast.node.audit.AuditLogSync} appends them to
+ * the replicated hash chain and archives that chain locally. No request waits for the replicated write.
  */
 @NullMarked
 package io.holdfast.node.audit;

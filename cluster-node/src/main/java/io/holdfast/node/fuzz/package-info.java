@@ -1,7 +1,6 @@
 /**
- * Damaged inputs for whatever parses bytes from outside: for half a minute with every build, for hours with
- * {@code ops/fuzz}. {@link io.holdfast.node.fuzz.Targets} lists the parsers; what once broke one is kept in
- * {@code src/test/resources/fuzz} and tried first.
+ * Fuzzing of all parsers of external input: half a minute in every build, or hours with {@code ops/fuzz}. The classes are test
+ * code; {@code Targets} lists the parsers. Inputs that once failed are kept in {@code src/test/resources/fuzz} and run first.
  */
 @NullMarked
 package io.holdfast.node.fuzz;

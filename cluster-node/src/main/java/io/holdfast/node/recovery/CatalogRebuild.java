@@ -34,8 +34,8 @@ import java.util.function.Predicate;
 import java.util.stream.Collectors;
 
 /**
- * Gives a catalog a row for each backup in a store, and proves by their manifests that they are whole. It needs no key.
- * Time grows with the backups and with the folders in them that differ, not with their bytes. Used once.
+ * Rebuilds a catalog from the backups in a store, and checks their manifests for completeness. Needs no key. Time depends on the
+ * number of backups and distinct folders, not on their size. Single use.
  */
 final class CatalogRebuild {
     private static final int BATCH = 500;
@@ -69,7 +69,7 @@ final class CatalogRebuild {
         this.findings = findings;
     }
 
-    /** Gives the proofs of each client so much time: a thief chooses how long his take. What is left gets its rows, and is named. */
+    /** Limits verification time per client, which an attacker could inflate. Unverified backups get their rows, and are reported. */
     CatalogRebuild provingEachClientFor(Duration most) {
         mostNanos = most.toNanos();
         return this;
@@ -154,8 +154,8 @@ final class CatalogRebuild {
     }
 
     /**
-     * Whether the store had every backup that a site which returns would be waited for, and all chunks of each. The last member of a pool may
-     * lack chunks of others: of a revoked client's, and of one whose job the record has forgotten, which the other site has or nobody counts on.
+     * Whether the store had every backup that a site which returns would be waited for, and all chunks of each. The last member of a pool may lack
+     * chunks of others: of a revoked client's, and of one whose job the cluster state has forgotten, which the other site has or nobody counts on.
      */
     boolean hasAllAwaited() {
         return whole;
@@ -218,7 +218,7 @@ final class CatalogRebuild {
         return true;
     }
 
-    /** A thief chooses how long the proof of his backup takes, and nobody can restore meanwhile. */
+    /** A compromised client controls how long verification takes, and restores are blocked meanwhile. */
     private boolean isGivenUp(CatalogRowBuilder.Found found) {
         return found.kind() == CatalogRowBuilder.Kind.RECORDED
                 && isRevoked(found.row())

@@ -68,7 +68,7 @@ import java.util.function.BinaryOperator;
 import java.util.function.Consumer;
 import java.util.function.Function;
 
-/** Executes a {@link RecoveryPlan}: inspects, asks the user, and writes the folders of a node and an operator. Used once. */
+/** Executes a {@link RecoveryPlan}: inspects, asks the user, and writes the folders of a node and an operator. Single use. */
 final class NodeRecovery {
     /** For the proofs of one client, where no merge depends on them. */
     private static final Duration BRIEF = Duration.ofMinutes(2);
@@ -126,7 +126,7 @@ final class NodeRecovery {
         return FolderChunkStore.findIncarnation(own).map(_ -> own);
     }
 
-    /** The record that a store carries. @throws ApiException when it has none of this cluster */
+    /** The cluster state that a store carries. @throws ApiException when it has none of this cluster */
     static StateBackupFile copyIn(Path store, UnlockedMbr keys, RecoveryReport findings) {
         List<String> unread = new ArrayList<>();
         Optional<StateBackupFile> copy =

@@ -30,7 +30,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 
-/** The catalog of a node that does not run. While this is open it holds the catalog's port, so that the node cannot start. */
+/** The catalog of a stopped node. Holds the catalog's port while open, so that the node cannot start. */
 final class OfflineCatalog implements AutoCloseable {
     private final NodeConfig node;
     private final NodeConfig.Catalog catalog;

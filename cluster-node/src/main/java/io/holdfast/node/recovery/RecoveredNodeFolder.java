@@ -32,9 +32,9 @@ import java.util.function.Function;
 import java.util.stream.Stream;
 
 /**
- * The folder of a node that is being recovered. All is written into a folder inside it, and takes its place at the end,
- * {@code node.yml} last: a recovery that fails or is killed leaves no node that could start, and may be repeated. Empty
- * folders and a store may be there before, as mounted disks are.
+ * The folder of a node that is being recovered. Files are staged in a subfolder and moved into place at the end, {@code node.yml}
+ * last, so a failed recovery leaves no startable node and can be repeated. Empty folders and a store may already exist, as with
+ * mounted disks.
  */
 final class RecoveredNodeFolder implements AutoCloseable {
     private static final String CONFIG = "node.yml";
@@ -82,7 +82,7 @@ final class RecoveredNodeFolder implements AutoCloseable {
     }
 
     /**
-     * Writes keys, MBR and configuration. Ports and devices are those that the record has at the node's host.
+     * Writes keys, MBR and configuration. Ports and devices are those that the cluster state has at the node's host.
      *
      * @param settings further sections of {@code node.yml}
      * @return the configuration, with the paths of the draft

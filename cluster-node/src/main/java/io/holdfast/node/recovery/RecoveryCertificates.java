@@ -28,9 +28,9 @@ import java.util.UUID;
 import java.util.function.BinaryOperator;
 
 /**
- * The certificates of a recovery: an operator's, who revokes those of the lost machines, and the node's, which begin after
- * that. So a lost machine that turns up again is refused by everybody, whatever epoch it is in. Its issuer of agents ends, too:
- * the node certifies the recorded keys of those that have survived anew.
+ * Issues a recovery's certificates: an operator's, used to revoke those of the lost machines, and the node's, valid from after
+ * that. A lost machine that reappears is thus refused in any epoch. Its agent CA is revoked too, and the node recertifies the
+ * recorded keys of surviving agents.
  */
 final class RecoveryCertificates {
     /** A node takes a revocation that is five minutes off its clock, and certificates begin as early: half for each. */
@@ -111,7 +111,7 @@ final class RecoveryCertificates {
                 "replaced by a recovery");
     }
 
-    /** The operator as the record lists one; under the id that the name has there, if any. */
+    /** The operator as the cluster state lists one; under the id that the name has there, if any. */
     Resource listed(ClusterState state, UUID fresh) {
         String name = operator.identity().id();
         return new OperatorResource(

@@ -46,8 +46,8 @@ import java.util.TreeMap;
 import java.util.UUID;
 
 /**
- * Runs the real recovery code in a temporary folder: keys, cluster state, catalog, takeover and first write.
- * A store is only read. No key is written to a disk, and the sandbox speaks as a rehearsal, which production refuses. Used once.
+ * Runs the real recovery code in a temporary folder: keys, cluster state, catalog, takeover and first write. A store is only read.
+ * No key is written to a disk, and the sandbox uses a rehearsal identity, which production refuses. Single use.
  */
 final class RecoveryDryRun {
     private static final int PROGRESS_BYTES = 8 << 20;

@@ -15,7 +15,7 @@ import java.util.random.RandomGenerator;
 import java.util.stream.Collectors;
 
 /**
- * How a lost node comes back, by who else answers. Pure. The first row that applies:
+ * Decides how to recover a lost node, based on which other nodes respond. Pure. The first row that applies:
  *
  * <pre>
  * a node leads an active site                        JOIN       as a new member; the record stays the cluster's

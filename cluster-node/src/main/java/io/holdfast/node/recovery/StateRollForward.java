@@ -30,8 +30,8 @@ import java.util.function.Consumer;
 import java.util.function.Supplier;
 
 /**
- * Rolls a copy of the cluster state forward by what its store shows to have happened since. Without that, the collector would take the
- * piece of a job that the copy has as running for nobody's. Reads and writes nothing; for one thread.
+ * Rolls a copy of the cluster state forward by what its store shows to have happened since. Otherwise GC would treat a piece as
+ * orphaned if the copy still lists its job as running. No I/O; not thread-safe.
  */
 final class StateRollForward {
     private final LogTail copy;
@@ -53,7 +53,7 @@ final class StateRollForward {
         }
     }
 
-    /** Takes a backup of the store in, unless the record has it. Each gets a row. */
+    /** Takes a backup of the store in, unless the cluster state has it. Each gets a row. */
     boolean takes(CatalogRowBuilder.Found found) {
         if (found.kind() == CatalogRowBuilder.Kind.RECORDED) {
             return true;
@@ -161,7 +161,7 @@ final class StateRollForward {
         }
     }
 
-    /** The record with all of that. It ends where the copy did, so that a node that returns reports all that came later. */
+    /** The cluster state with all of that. It ends where the copy did, so that a node that returns reports all that came later. */
     LogTail tail() {
         return LogTail.of(
                 copy.lineage(),

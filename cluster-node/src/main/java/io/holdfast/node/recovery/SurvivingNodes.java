@@ -26,10 +26,7 @@ import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
 
-/**
- * The nodes of a cluster that still run, asked with a certificate that the MBR's keys make, which stays in memory.
- * What is asked here changes nothing there. For one thread.
- */
+/** Read-only queries to a cluster's surviving nodes, using an in-memory certificate issued from the MBR's keys. Not thread-safe. */
 final class SurvivingNodes implements AutoCloseable {
     private static final Duration ANSWER = Duration.ofSeconds(20);
     private static final int CONNECT_MILLIS = 5_000;
@@ -107,7 +104,7 @@ final class SurvivingNodes implements AutoCloseable {
         return Objects.requireNonNull(asked.get(node.node()));
     }
 
-    /** All that a node has of the record. Asked in the epoch that it has promised, so that none rises. */
+    /** All that a node has of the cluster state. Asked in the epoch that it has promised, so that none rises. */
     LogTail record(NodeDescription node) throws RemoteException {
         Epoch promise = node.promise().orElseThrow();
         return node.lineage().isPresent()

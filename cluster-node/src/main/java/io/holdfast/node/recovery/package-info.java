@@ -1,7 +1,6 @@
 /**
- * What is done on a node's machine while no server runs there: a recovery from the MBR, its proof in a sandbox, and
- * the rebuilding and moving of a catalog. {@link io.holdfast.node.recovery.RecoveryPlan} decides how a lost node comes back;
- * {@code docs/recover.md} says it for people.
+ * Offline operations on a node's machine: recovery from the MBR, its dry run in a sandbox, and rebuilding or moving a catalog.
+ * {@link io.holdfast.node.recovery.RecoveryPlan} decides how a lost node is recovered. The user guide is {@code docs/recover.md}.
  */
 @NullMarked
 package io.holdfast.node.recovery;

@@ -32,7 +32,7 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Serves the catalog of one node: the one that {@code node.yml} names, or else the first one that the record places on this
+ * Serves the catalog of one node: the one that {@code node.yml} names, or else the first one that the cluster state places on this
  * node's host. The node opens an embedded database for that one while it runs, and writes the role into {@code node.yml}, where
  * {@code catalog move} and {@code catalog rebuild} look for it. A node serves one catalog, until it ends. Thread-safe.
  */
@@ -67,7 +67,7 @@ final class CatalogServer implements AutoCloseable {
         this.fatal = fatal;
     }
 
-    /** Serves at once, or begins to watch the record. @return the database, where {@code node.yml} names one */
+    /** Serves at once, or begins to watch the cluster state. @return the database, where {@code node.yml} names one */
     Optional<CatalogDatabase> start(Supplier<ClusterState> record) throws IOException {
         if (config.is(NodeConfig.CATALOG_SERVER)) {
             return serve(config.listen().catalog().orElseThrow());
@@ -99,7 +99,7 @@ final class CatalogServer implements AutoCloseable {
         }
     }
 
-    /** @return whether the record has a catalog for this node */
+    /** @return whether the cluster state has a catalog for this node */
     private boolean takeUp(StateQueries lookup) throws IOException {
         Optional<String> own =
                 lookup.state().mbr().flatMap(mbr -> mbr.node(config.node())).map(NodeAddress::host);

@@ -51,7 +51,7 @@ import java.util.function.Supplier;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** Opens and serves the chunk store of a node that has one, and tells its catalog what is stored. */
+/** Opens and serves a node's chunk store, if it has one, and lets the catalog check which pieces are stored. */
 final class ChunkStoreServer {
     private static final Logger LOG = LoggerFactory.getLogger(ChunkStoreServer.class);
 
@@ -217,7 +217,7 @@ final class ChunkStoreServer {
         };
     }
 
-    /** Keeps a copy of the record in the store, where the node has one. @return what is wrong with that */
+    /** Keeps a copy of the cluster state in the store, where the node has one. @return what is wrong with that */
     Supplier<List<Fact>> copyRecord(
             RaftHost raft, ClusterLog log, EpochGuard guard, RaftEventFanout events)
             throws IOException {

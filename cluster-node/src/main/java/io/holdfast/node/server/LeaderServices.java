@@ -59,10 +59,9 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * What a node does while it leads and its site is active: runs jobs, protects pieces, levels the
- * catalogs, adopts members, watches how the other site follows. It works only while both hold: the
- * site machine allows it ({@link #allow}), and Raft says that this node leads. Each kind of work has a
- * thread of its own, so that one silent peer holds up nothing else.
+ * The background tasks of the active site's leader: running jobs, marking pieces protected, syncing catalogs, adding members and
+ * monitoring replication. They run only while the site state machine allows it ({@link #allow}) and this node is the Raft leader.
+ * Each has its own thread, so an unresponsive peer blocks no other task.
  */
 public final class LeaderServices
         implements SiteDependencies.Services, RaftListener, AutoCloseable {
@@ -73,7 +72,7 @@ public final class LeaderServices
     /** Shorter than the minute after which a channel lets go of its peer: a handshake costs more than a round. */
     private static final Duration CALM = Duration.ofSeconds(50);
 
-    /** How long catalogs that are level are left alone while nothing is written into the record. */
+    /** How long in-sync catalogs go unchecked while the cluster state is unchanged. */
     private static final Duration QUIET = Duration.ofSeconds(2);
 
     /** How long a write may wait for the other site's acknowledgement. */
@@ -149,65 +148,65 @@ public final class LeaderServices
         this.clock = clock;
     }
 
-    /** What touches agents, stores and catalogs waits while this does not hold. */
+    /** Sets the condition without which calls to agents, stores and catalogs wait. */
     void commandsWhile(BooleanSupplier mayCommand) {
         commands = mayCommand;
         jobs.commandsWhile(mayCommand);
     }
 
-    /** Whoever acknowledges so late that a write still waits is not in time, alive or not. */
+    /** Sets the check for overdue writes. While one waits, the other site counts as late even if it is alive. */
     void overdueWhile(Predicate<Duration> waitedLonger) {
         overdue = () -> waitedLonger.test(IN_TIME);
     }
 
-    /** Whether a planned move is under way at this node; set before anything begins. */
+    /** Whether a switchover is in progress at this node; set before anything begins. */
     void drainsWhile(BooleanSupplier draining) {
         drains = draining;
     }
 
-    /** What wakes the loops of a calm node; set before anything begins. */
+    /** Sets the backoff that wakes an idle node's loops. Call before starting. */
     void restsBy(IdleBackoff ofNode) {
         backoff = ofNode;
     }
 
-    /** What looks after the end of data; set before anything begins. */
+    /** Sets the retention and garbage collection task. Call before starting. */
     void collects(Runnable round) {
         garbage = round;
     }
 
-    /** What brings pools of storages to what is wished; set before anything begins. */
+    /** Sets the task that reconciles storage pools. Call before starting. */
     void keepsPools(Runnable round) {
         pools = round;
     }
 
-    /** What writes the history, a new one each time this node begins to lead; set before anything begins. */
+    /** Sets the factory of history writers, one per leadership. Call before starting. */
     void chronicles(Supplier<Runnable> rounds) {
         history = rounds;
     }
 
-    /** What runs group restores, a new one each time this node begins to lead; set before anything begins. */
+    /** Sets the factory of group restorers, one per leadership. Call before starting. */
     void restoresGroups(Supplier<Runnable> rounds) {
         groups = rounds;
     }
 
-    /** What has agents index their new backups; set before anything begins. */
+    /** Sets the task that has agents index new backups. Call before starting. */
     void indexes(Runnable round) {
         indexing = round;
     }
 
-    /** What takes a site that leaves out of the cluster; set before anything begins. */
+    /** Sets the task that removes a leaving site. Call before starting. */
     void removesSites(Runnable round) {
         removal = round;
     }
 
-    /** What opens the successors of checkpointed jobs; set before anything begins. */
+    /** Sets the task that resumes checkpointed jobs. Call before starting. */
     void takesUp(Runnable round) {
         successors = round;
     }
 
     // ---------------------------------------------------------------- who may
 
-    /** The site machine: this site owns the epoch. */
+    /** Called by the site state machine when this site owns the epoch. */
     @Override
     public synchronized void allow(Epoch epoch) {
         allowed = epoch;
@@ -220,7 +219,7 @@ public final class LeaderServices
         }
     }
 
-    /** The site machine: this site owns nothing any more. */
+    /** Called by the site state machine when this site no longer owns the epoch. */
     @Override
     public synchronized void forbid() {
         allowed = null;
@@ -253,7 +252,7 @@ public final class LeaderServices
         startWork();
     }
 
-    /** Protected is what a quorum of each site has; of the own one, this leader is a member. */
+    /** An entry is protected once a quorum of each site has it; this leader counts towards its own site's. */
     static SiteAckTracker book(Mbr mbr, Site site, String self, UUID lineage, Epoch epoch) {
         Set<String> peers = ids(mbr, site.peer());
         Set<String> own = ids(mbr, site);
@@ -302,7 +301,7 @@ public final class LeaderServices
                 });
     }
 
-    /** Whether this node leads the active site and the record is whole: it may serve. */
+    /** Whether this node leads the active site with a complete cluster state, and so may serve requests. */
     @Override
     public boolean isReady() {
         return ready;
@@ -413,7 +412,7 @@ public final class LeaderServices
         }
     }
 
-    /** Plants the first epoch, the MBR and the resources that init wrote; harmless when repeated. */
+    /** Writes the first epoch, the MBR and the resources from {@code init}. Idempotent. */
     private void ensureSeeded() throws IOException, InterruptedException {
         Epoch epoch = allowed;
         if (epoch == null || epoch.n() != 1) {
@@ -446,7 +445,7 @@ public final class LeaderServices
 
     // ---------------------------------------------------------------- members
 
-    /** Keeps the book of acknowledgements and Raft's group as the MBR says. */
+    /** Keeps the acknowledgement tracker and the Raft group in line with the MBR. */
     private void followSites() {
         synchronized (this) {
             SiteAckWaiter current = protection;
@@ -490,7 +489,7 @@ public final class LeaderServices
 
     // ---------------------------------------------------------------- planned moves
 
-    /** The node that had drained is gone, or could not take it back: this one does. */
+    /** Aborts a drain whose node is gone or could not abort it. */
     private void takeBackDrain() {
         Optional<PendingSwitchover> drain = log.state().draining();
         if (drain.isPresent()
@@ -525,8 +524,8 @@ public final class LeaderServices
     // ---------------------------------------------------------------- replication
 
     /**
-     * Carries rows between the catalogs. Whoever writes a row writes an entry of the log after it, so while there are
-     * none, catalogs that were level are not asked ten times a second.
+     * Replicates rows between catalogs. Every row write is followed by a log entry, so without new entries, in-sync catalogs need
+     * not be polled ten times a second.
      */
     private void levelCatalogs() {
         long index = log.appliedIndex();
@@ -547,7 +546,7 @@ public final class LeaderServices
         }
     }
 
-    /** Commits how replication stands; left to the leader where this node is not it. */
+    /** Commits the replication status, if this node is the leader. */
     @Override
     public void commitReplication(ReplicationState state) throws InterruptedException {
         while (!closed && !(log.leads() && log.state().isSeeded())) {
@@ -599,7 +598,7 @@ public final class LeaderServices
                 && log.protectedIndex() >= index;
     }
 
-    /** Whether what the other site lacks is little enough for a planned move. */
+    /** Whether what the other site lacks is little enough for a switchover. */
     @Override
     public boolean lagBounded() {
         return log.state().awaitedPieces().size() <= 100;

@@ -26,7 +26,7 @@ import java.util.stream.Stream;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** The console of a node. It starts beside the node's work: a site that comes up does not wait for its pages, nor end without them. */
+/** A node's web console. It starts in the background, so it can neither delay nor fail the node's startup. */
 final class NodeConsole implements RaftListener, AutoCloseable {
     private static final Logger LOG = LoggerFactory.getLogger(NodeConsole.class);
 

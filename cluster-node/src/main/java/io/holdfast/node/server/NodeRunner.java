@@ -3,7 +3,7 @@ package io.holdfast.node.server;
 import io.holdfast.node.cli.ServerRunner;
 import io.holdfast.node.config.NodeConfig;
 
-/** Runs a node in this process until it is told to end: what {@code holdfast server} does. */
+/** Implements {@code holdfast server}: runs a node in this process until shutdown. */
 public final class NodeRunner implements ServerRunner {
     /** For the service loader. */
     public NodeRunner() {}

@@ -123,8 +123,8 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * One running node: wires the parts together and holds no decision. Started by {@code holdfast server};
- * closing it ends everything that it started, in the reverse order.
+ * A running node: wires its components together and contains no logic of its own. Started by {@code holdfast server}. Closing it
+ * stops the components in reverse order.
  */
 final class NodeServer implements AutoCloseable {
     private static final Logger LOG = LoggerFactory.getLogger(NodeServer.class);

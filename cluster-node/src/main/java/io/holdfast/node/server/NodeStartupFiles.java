@@ -36,7 +36,7 @@ import java.util.function.Supplier;
 import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
-/** Reads what a node starts from: its configuration, and the files which that names. */
+/** Loads a node's configuration and the files that it references. */
 final class NodeStartupFiles {
 
     private final NodeConfig config;

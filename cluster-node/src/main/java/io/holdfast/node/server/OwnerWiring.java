@@ -20,7 +20,7 @@ import java.time.InstantSource;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** Wires what a node does for data owners, checks their verdicts, and sends their messages while it leads. */
+/** Wires the services for data owners, checks their verdicts, and sends their notifications while this node leads. */
 final class OwnerWiring implements AutoCloseable {
     private static final Logger LOG = LoggerFactory.getLogger(OwnerWiring.class);
     private static final Duration CATALOG_PATIENCE = Duration.ofSeconds(3);

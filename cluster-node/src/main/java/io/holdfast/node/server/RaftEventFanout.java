@@ -8,7 +8,7 @@ import java.util.List;
 import java.util.Set;
 import java.util.UUID;
 
-/** Passes Raft's events on to parts that are made after Raft has started. */
+/** Forwards Raft events to components that are created after Raft has started. */
 final class RaftEventFanout implements RaftListener {
     private final Set<RaftListener> targets =
             java.util.Collections.synchronizedSet(new LinkedHashSet<>());

@@ -35,7 +35,7 @@ import java.util.function.Function;
 import java.util.function.Supplier;
 import java.util.stream.Stream;
 
-/** Wires what a node does with its chunk store, in the order of the methods here. On a node without one, nothing runs. */
+/** Wires the services around a node's chunk store, in method order. Starts nothing on a node without a store. */
 final class StorageWiring {
     private final NodeConfig config;
     private final Consumer<AutoCloseable> started;
@@ -72,7 +72,7 @@ final class StorageWiring {
         this.clock = clock;
     }
 
-    /** Opens the store, and keeps a copy of the record in it. */
+    /** Opens the store, and keeps a copy of the cluster state in it. */
     void open(
             NodeStoreBinding ownStore,
             RaftHost raft,
@@ -186,7 +186,7 @@ final class StorageWiring {
         return tls;
     }
 
-    /** What may need somebody. */
+    /** The facts for the health checks. */
     Stream<Fact> facts() {
         return Stream.concat(
                 copying.get().stream(),

@@ -1,8 +1,8 @@
 /**
- * The running server: puts the rooms of {@code io.holdfast.node} together, and starts and stops them.
+ * Assembles, starts and stops the components of a running node.
  *
- * <p>{@code NodeServer} makes the parts of one node, in the order in which they need each other. {@code LeaderServices} runs
- * what only the leader of the active site does. The order of the packages is in docs/internals.md, and {@code LayeringTest} holds it.
+ * <p>Start at {@code NodeServer}, which creates them in dependency order. {@code LeaderServices} runs the tasks of the active
+ * site's leader. {@code LayeringTest} enforces the package order in docs/internals.md.
  */
 @NullMarked
 package io.holdfast.node.server;

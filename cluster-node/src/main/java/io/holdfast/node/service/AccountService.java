@@ -36,8 +36,8 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Stores the accounts in the cluster state. It can open none. No ack policy stands in its way: people are let in and shut out
- * on the day when a site is lost, too. Thread-safe.
+ * Stores accounts in the cluster state, without being able to decrypt them. Bypasses the ack policy, so that access can be granted
+ * and revoked while a site is down. Thread-safe.
  */
 public final class AccountService implements PeopleApi, AccountStore {
     /** Each takes about 3 kB of every node's memory. */

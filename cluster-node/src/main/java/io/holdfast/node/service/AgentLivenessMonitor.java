@@ -32,9 +32,9 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Detects dead agents between backups: a node of the active site probes their ports. A knock is a TCP connection and
- * no more, since a handshake costs fifty times as much; it proves nothing of who listens, and nothing but a warning rests on
- * it. A round has at most twice {@value #KNOCKS}, however many clients there are. Thread-safe.
+ * Detects dead agents between backups: a node of the active site probes their ports. A probe is a plain TCP connect, since a
+ * handshake costs fifty times as much. It does not authenticate the listener, so it only drives warnings. A round makes at most
+ * twice {@value #KNOCKS} probes. Thread-safe.
  */
 public final class AgentLivenessMonitor implements AutoCloseable {
     static final int KNOCKS = 50;
@@ -115,7 +115,7 @@ public final class AgentLivenessMonitor implements AutoCloseable {
         }
     }
 
-    /** Knocks where it is longest ago: among the silent, and among all. For one thread. */
+    /** Probes the least recently probed agents, among the unreachable and among all. Not thread-safe. */
     void round() {
         ClusterState state = record.get();
         if (!state.isSeeded() || state.epoch().site() != site) {

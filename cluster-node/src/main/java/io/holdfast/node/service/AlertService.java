@@ -33,7 +33,7 @@ import java.util.stream.Collectors;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** Shows the {@link AlertDispatcher} of this node what status would say, again and again; and has all nodes send a test. */
+/** Periodically feeds the cluster's health to this node's {@link AlertDispatcher}, and has all nodes send test alerts. */
 public final class AlertService implements AutoCloseable {
     private static final Logger LOG = LoggerFactory.getLogger(AlertService.class);
     private static final Duration BUSY = Duration.ofSeconds(5);

@@ -68,11 +68,10 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Manages this node's certificates, and renews those of its site's agents after two thirds of their lifetime. It follows the revocations
- * in the record, and tells the agents of them, and of moves to another dedup domain. Thread-safe.
+ * Manages this node's certificates, and renews those of its site's agents after two thirds of their lifetime. Also delivers
+ * revocations and dedup domain moves from the cluster state to the agents. Thread-safe.
  *
- * <p>Every node of a site does this for all its agents: each needs only one of them, and a renewal that comes
- * second changes nothing.
+ * <p>Every node does this for all agents of its site. One node is enough, and a duplicate renewal has no effect.
  */
 public final class CertificateManager implements AutoCloseable {
     private static final Logger LOG = LoggerFactory.getLogger(CertificateManager.class);
@@ -485,7 +484,7 @@ public final class CertificateManager implements AutoCloseable {
         return renewed;
     }
 
-    /** Writes a revocation into the record, and obeys it. */
+    /** Writes a revocation into the cluster state, and obeys it. */
     ResourceView revoke(CertificateApi.Revoke request, UUID id) {
         Revocation revocation;
         try {

@@ -6,14 +6,14 @@ import java.util.concurrent.TimeUnit;
 import java.util.function.Predicate;
 
 /**
- * Decides which agents to ask for their certificates now. A visit costs a handshake, and with ten thousand agents that are all due, after a
- * node's start or because they are switched off, a node would do nothing else. So it makes {@value #PER_SECOND} a second, each agent in
- * its turn; a cluster of {@value #AT_FIRST} agents never waits. Thread-safe.
+ * Decides which agents to ask for their certificates now. Each poll costs a handshake, and ten thousand due agents (after a
+ * restart, or when they are offline) would saturate a node. So it polls {@value #PER_SECOND} per second in rotation, with an
+ * initial burst of {@value #AT_FIRST}. Thread-safe.
  */
 final class CertificatePollSchedule {
     static final int PER_SECOND = 10;
 
-    /** The most that are saved up, and the most that are under way: a silent machine holds one for seconds. */
+    /** The most that are saved up, and the most that are in progress: a silent machine holds one for seconds. */
     static final int AT_FIRST = 100;
 
     private static final long EACH_NANOS = TimeUnit.SECONDS.toNanos(1) / PER_SECOND;

@@ -36,7 +36,7 @@ import java.util.stream.Collectors;
 final class ChangeImpact {
     private ChangeImpact() {}
 
-    /** A copy of the record that takes commands as the record would. */
+    /** A copy of the cluster state that takes commands as the cluster state would. */
     static final class DryRun {
         private final long nowMicros;
         private ClusterState state;

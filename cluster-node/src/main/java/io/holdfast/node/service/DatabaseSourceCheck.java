@@ -5,7 +5,7 @@ import io.holdfast.standard.DatabaseNames;
 import io.holdfast.standard.Source;
 import java.util.List;
 
-/** Refuses a database source that every backup would refuse. */
+/** Rejects an invalid database source when it is configured, before a backup fails on it. */
 final class DatabaseSourceCheck {
     private DatabaseSourceCheck() {}
 

@@ -35,8 +35,8 @@ import java.util.UUID;
 import java.util.stream.Stream;
 
 /**
- * Finds the changes to the resource DB that may destroy data or protection. Stricter than the forecast, which warns a
- * well-meaning person: whatever is not surely harmless counts. Pure; the cost grows with the clients times the plans that change.
+ * Finds the changes to the resource DB that may destroy data or protection. Stricter than the impact preview: anything not provably
+ * harmless counts. Pure; cost is proportional to clients times changed plans.
  */
 public final class DestructiveChanges {
     private static final int NAMED = 10;
@@ -54,7 +54,7 @@ public final class DestructiveChanges {
     private final StateQueries after;
     private final Map<String, Long> pauses;
 
-    /** The record before and after each change of a plan: writes are made one by one, and who asks can make them break off. */
+    /** The cluster state before and after each change of a plan: writes are made one by one, and who asks can make them break off. */
     private final List<ClusterState> between;
 
     private DestructiveChanges(
@@ -69,7 +69,7 @@ public final class DestructiveChanges {
     }
 
     /**
-     * Of some changes, whichever versions they expect. One that the record would refuse does none.
+     * Of some changes, whichever versions they expect. One that the cluster state would refuse does none.
      *
      * @throws ApiException USAGE when one cannot be read, or is written twice
      */

@@ -52,8 +52,8 @@ import java.util.function.Consumer;
 import java.util.stream.Stream;
 
 /**
- * Finds files by asking the agents at the active site, and the stand-in of one that is silent. For each client it costs one
- * question to each catalog, a ticket, and one call. Nothing of a search is kept here. Thread-safe; blocks.
+ * Searches for files through the active site's agents, or the stand-in of an unreachable one. Each client costs one query per
+ * catalog, a ticket and one call. Keeps no search state. Thread-safe; blocks.
  */
 public final class FileSearchService implements FindApi {
     /** Of one search: each takes a connection for a minute, and jobs need theirs. */

@@ -10,9 +10,8 @@ import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The moves that this node has sent on to the leader and awaits the answer of: the leader has their
- * steps, and leads no more before a switchover ends, so that it could not be found again. As many as
- * there are requests outstanding. Thread-safe.
+ * Tracks which leader each outstanding switchover was forwarded to. That node has the progress, but loses leadership before the
+ * switchover ends and could not be found otherwise. One entry per outstanding request. Thread-safe.
  */
 final class ForwardedSwitchovers {
     private final Map<UUID, NodeApi> leaders = new ConcurrentHashMap<>();

@@ -17,7 +17,7 @@ import java.util.List;
 import java.util.Optional;
 import java.util.UUID;
 
-/** Writes group restores into the record, and shows them. The leader's {@code GroupRestorer} runs them. Thread-safe. */
+/** Stores and lists group restores. The leader's {@code GroupRestorer} runs them. Thread-safe. */
 public final class GroupRestoreService implements GroupRestoreApi {
     private static final String LIST = "See: holdfast group restores";
     private static final int TRIES = 3;

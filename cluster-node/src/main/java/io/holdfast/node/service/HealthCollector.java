@@ -43,10 +43,7 @@ import java.util.function.Supplier;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
-/**
- * Collects the facts for {@link HealthChecks}: from the cluster state, this node, and the other nodes' last reports.
- * Asks nobody.
- */
+/** Collects the facts for {@link HealthChecks}: from the cluster state, this node, and the other nodes' last reports. No RPCs. */
 public final class HealthCollector {
     private final String self;
     private final Site site;
@@ -92,7 +89,7 @@ public final class HealthCollector {
         this.clock = clock;
     }
 
-    /** What needs somebody now, the most urgent kinds first. */
+    /** What needs attention now, the most urgent kinds first. */
     List<Need> needs() {
         return needs(alarms());
     }
@@ -102,7 +99,7 @@ public final class HealthCollector {
         return needs(alarms.alarms());
     }
 
-    /** Of all nodes, as they said last: a thief chooses which one he tries. */
+    /** The alarms last reported by all nodes, since an attacker may target any of them. */
     List<SecurityAlarmLog.Alarm> alarms() {
         return SecurityAlarmLog.sum(
                 Stream.concat(

@@ -40,9 +40,8 @@ import java.util.function.BiFunction;
 import java.util.function.Function;
 
 /**
- * Admits those who join with an invitation (ADR 12). Only the leader of the active site decides; nothing is sent on, for a newcomer
- * tries every door. Whoever has no token costs one look-up and one hash, and leaves nothing in record or log.
- * Thread-safe.
+ * Admits those who join with an invitation (ADR 12). Only the active site's leader decides; nothing is forwarded, since the client
+ * tries every node. An invalid token costs one lookup and one hash, and writes nothing. Thread-safe.
  */
 public final class InvitationService implements JoinHandler {
     private static final int DIAL_MILLIS = 4_000;
@@ -52,7 +51,7 @@ public final class InvitationService implements JoinHandler {
     private static final String USED =
             "If this command has worked here before, this machine has joined and needs no other. Else ask an operator for a new one: holdfast client enrol NAME, node enrol ID, or operator add NAME";
 
-    /** The cluster's record, as this node has it. */
+    /** The cluster state, as this node has it. */
     interface Store {
         /** What is applied here. */
         ClusterState state();
@@ -194,7 +193,7 @@ public final class InvitationService implements JoinHandler {
         return answer.build();
     }
 
-    /** What the record refuses, because somebody has changed it meanwhile, is no verdict on the token. */
+    /** What the cluster state refuses, because somebody has changed it meanwhile, is no verdict on the token. */
     private void write(List<StateCommand> commands) {
         try {
             if (!commands.isEmpty()) {

@@ -18,7 +18,7 @@ import java.util.function.Supplier;
 import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
-/** Searches this node's own record; only how far a job is, is asked of the leader. Thread-safe. */
+/** Searches the jobs in the local cluster state; only their progress is fetched from the leader. Thread-safe. */
 public final class JobSearch implements JobSearchApi {
     private final Supplier<ClusterState> record;
     private final NodeService node;

@@ -45,7 +45,7 @@ import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** Backups and restores, as the leader of the active site opens, shows and ends them. Thread-safe. */
+/** Starts, lists and ends backup and restore jobs on the leader of the active site. Thread-safe. */
 final class JobService {
     private static final Logger LOG = LoggerFactory.getLogger(JobService.class);
 
@@ -62,7 +62,7 @@ final class JobService {
     private final InstantSource clock;
     private final RandomGenerator random;
 
-    /** @param lookup the cluster's record; throws while this node has none */
+    /** @param lookup the cluster state; throws while this node has none */
     JobService(
             Supplier<StateQueries> lookup,
             ClusterLog log,

@@ -33,7 +33,7 @@ public record LeaderAckAdapter(ClusterLog log, SiteController controller, Instan
         return controller.lead();
     }
 
-    /** As the machine says where this site may command; elsewhere as the record says. */
+    /** As the machine says where this site may command; elsewhere as the cluster state says. */
     @Override
     public ReplicationState replication() {
         return controller.state().mayCommand()

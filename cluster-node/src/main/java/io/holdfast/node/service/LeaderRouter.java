@@ -43,12 +43,12 @@ public final class LeaderRouter {
         this.nodes = nodes;
     }
 
-    /** Whether another node has sent the current request on. */
+    /** Whether the current request was forwarded by another node. */
     public static boolean isSentOn() {
         return Caller.current().map(Caller::forwardedBy).isPresent();
     }
 
-    /** Somebody reads, and may act next. */
+    /** Wakes an idle node on a read, since a write may follow. */
     void wake() {
         if (!Glance.isCurrent()) {
             site.tempo().stir();
@@ -67,15 +67,15 @@ public final class LeaderRouter {
                 .map(node -> nodes.apply(Endpoint.of(node.host(), node.restPort())));
     }
 
-    /** Does it at the leader of the active site: here, or there. */
+    /** Runs a write at the leader of the active site, which may be this node. */
     public <T> T write(Function<NodeApi, T> there, Supplier<T> here) {
         site.tempo().stir();
         return atLeader.write(there, here);
     }
 
     /**
-     * Writes what the cluster's ack policy binds, here or at the leader, and says how safe it is. What can
-     * not be PROTECTED now is refused where the policy asks for protection.
+     * Writes at the leader under the cluster's ack policy, and returns the protection level. If the policy requires protection, a
+     * write that cannot be PROTECTED now is refused.
      */
     public <T> Saved<T> save(String what, Function<NodeApi, Saved<T>> there, Supplier<T> here) {
         return write(
@@ -86,7 +86,7 @@ public final class LeaderRouter {
                 });
     }
 
-    /** The same for what deals with the loss of a site or a store: no policy stands in its way. */
+    /** Like {@code save}, but bypasses the ack policy; for handling the loss of a site or store. */
     public <T> Saved<T> saveAnyway(Function<NodeApi, Saved<T>> there, Supplier<T> here) {
         return write(there, () -> saved(false, log.noting(here)));
     }
@@ -95,12 +95,12 @@ public final class LeaderRouter {
         return acks.saved(did.lineage(), did.index(), binds, did.result());
     }
 
-    /** Writes here, in order, and says how safe that is. No policy stands in its way. */
+    /** Writes locally, in order, bypassing the ack policy, and returns the protection level. */
     public Saved<?> written(List<StateCommand> commands) {
         return saved(false, log.noting(() -> commands.stream().map(log::submit).toList()));
     }
 
-    /** The record for those who join. No policy stands in their way: a node may join to make it hold again. */
+    /** The store for invitations. Bypasses the ack policy, since a node may be joining to satisfy it again. */
     InvitationService.Store book() {
         return new InvitationService.Store() {
             @Override
@@ -160,7 +160,7 @@ public final class LeaderRouter {
                 null);
     }
 
-    /** Reads what the leader knows best; here when it cannot be asked. */
+    /** Reads from the leader, or locally if it is unreachable. */
     public <T> T read(Function<NodeApi, T> there, Supplier<T> here) {
         Optional<NodeApi> leader = leader();
         if (leader.isPresent()) {

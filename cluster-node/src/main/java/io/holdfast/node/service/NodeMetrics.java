@@ -39,9 +39,8 @@ import java.util.function.Predicate;
 import java.util.function.Supplier;
 
 /**
- * The metrics of this node: its state, its log, its own store. Asks nobody else, so that
- * a monitoring system may ask every node every few seconds. What only the leader of the active site
- * knows is absent elsewhere.
+ * The metrics of this node: its state, its log, its own store. Makes no remote calls, so it can be scraped every few seconds.
+ * Leader-only metrics are absent on other nodes.
  */
 public final class NodeMetrics {
     private final String node;
@@ -86,12 +85,12 @@ public final class NodeMetrics {
         this.clock = clock;
     }
 
-    /** Who knows this node's certificates, and those that it has seen. */
+    /** Sets the source of this node's certificates and those it has seen. */
     public void tells(Supplier<List<CertificateView>> known) {
         certificates = known;
     }
 
-    /** Who has the budgets of this node's storage, once that is served. */
+    /** Sets the source of the storage's budgets, available once the storage is running. */
     public void countsRefusalsOf(Supplier<Optional<ClientBudgets>> storage) {
         budgets = storage;
     }

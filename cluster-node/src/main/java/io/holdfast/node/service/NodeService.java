@@ -76,9 +76,9 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * The node as it is seen from outside. Reads answer from this node's applied state, but for what only
- * the leader knows (running jobs). Writes are served by the leader of the active site, and sent on to
- * it once by any other node that knows it; failover is served where it is asked.
+ * Implements the node's public API. Reads use the locally applied state, except for data that only the leader has (running jobs).
+ * Writes are served by the active site's leader; other nodes forward them at most once. A failover is served by the node that
+ * receives it.
  *
  * <p>Longer than 700 lines because it is a flat list of the API's calls, each of which only says where it is served.
  */
@@ -148,12 +148,12 @@ public final class NodeService implements CoreApi {
         this.nodes = nodes;
     }
 
-    /** Who serves a request: for the other parts of the API. */
+    /** The request router, for the other parts of the API. */
     public LeaderRouter serving() {
         return router;
     }
 
-    /** @throws ApiException UNAVAILABLE while this node has not received the cluster's record */
+    /** @throws ApiException UNAVAILABLE while this node has not received the cluster state */
     private StateQueries lookup() {
         if (!log.state().isSeeded()) {
             throw new ApiException(
@@ -415,8 +415,8 @@ public final class NodeService implements CoreApi {
     }
 
     /**
-     * A switchover leaves no leader behind that remembers it: the record does, so that a node which kept
-     * an operator's request cannot send it again when the cluster is home.
+     * A switchover leaves no leader behind that remembers it: the cluster state does, so that a node which kept an operator's
+     * request cannot send it again when the cluster is home.
      */
     private void requireNew(Requests.Switchover request) {
         UUID operation = request.operation();

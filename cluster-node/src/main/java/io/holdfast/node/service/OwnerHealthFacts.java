@@ -20,10 +20,7 @@ import java.util.UUID;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
 
-/**
- * Collects the health facts about data owners and portals. Worked out again when the record has other such resources, and every minute.
- * Thread-safe.
- */
+/** Collects the health facts about data owners and portals. Recomputed when those resources change, and every minute. Thread-safe. */
 public final class OwnerHealthFacts {
     /** So long before its end a portal's certificate is named. */
     private static final Duration WARNED = Duration.ofDays(30);

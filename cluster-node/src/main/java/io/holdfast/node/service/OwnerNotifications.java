@@ -22,9 +22,9 @@ import java.util.UUID;
 import java.util.concurrent.TimeUnit;
 import java.util.stream.Stream;
 
-/** The pending notifications of a data owner. Pure. It has names of systems, and none of files: a message leaves the house. */
+/** The pending notifications of a data owner. Pure. They name systems but never files, since messages leave the cluster. */
 final class OwnerNotifications {
-    /** A reminder waits so long, so that no job which ended before it is still on its way into the record. */
+    /** A reminder waits so long, so that no job which ended before it is still on its way into the cluster state. */
     private static final long SETTLED_MICROS = TimeUnit.MINUTES.toMicros(1);
 
     private final StateQueries record;

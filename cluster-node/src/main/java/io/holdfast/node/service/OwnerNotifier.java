@@ -34,8 +34,8 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Sends data owners the notifications that they have subscribed to, while this node leads. The record says up to when each person was
- * told, so the next leader goes on there. A message whose note was lost with a leader comes again, under the same id. For one thread.
+ * Sends data owners the notifications that they have subscribed to, while this node leads. Each user's position is in the cluster
+ * state, so a new leader resumes there. If a position update is lost, the message is resent with the same id. Not thread-safe.
  */
 public final class OwnerNotifier {
     private static final Logger LOG = LoggerFactory.getLogger(OwnerNotifier.class);

@@ -45,7 +45,7 @@ import java.util.function.Predicate;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
-/** Tells how clients stand with their owners, from this node's record, and keeps what owners say and choose. Thread-safe. */
+/** Reports clients' status to their owners from the local cluster state, and stores owners' input. Thread-safe. */
 public final class OwnerService implements OwnerApi {
     private final LeaderRouter router;
     private final ClusterStateStore log;

@@ -43,13 +43,13 @@ import java.util.UUID;
 import java.util.function.Supplier;
 import java.util.stream.Stream;
 
-/** Data pieces, as the catalogs, storages and agents of the active site know them. Thread-safe; blocks. */
+/** Serves queries about data pieces from the active site's catalogs, storage services and agents. Thread-safe; blocks. */
 final class PieceService {
     private static final Duration LIST_DEADLINE = Duration.ofMinutes(2);
 
     private static final Duration LEND_DEADLINE = Duration.ofSeconds(5);
 
-    /** A grant stands in the record; an honest one takes a quarter of this. */
+    /** A grant stands in the cluster state; an honest one takes a quarter of this. */
     private static final int MOST_GRANT_BYTES = 8 << 10;
 
     private final Supplier<StateQueries> record;
@@ -57,7 +57,7 @@ final class PieceService {
     private final DrProtectionMarker marker;
     private final StatusService status;
 
-    /** @param record the cluster's record; throws while this node has none */
+    /** @param record the cluster state; throws while this node has none */
     PieceService(
             Supplier<StateQueries> record,
             PeerClients peers,

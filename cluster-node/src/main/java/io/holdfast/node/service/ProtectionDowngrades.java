@@ -170,7 +170,7 @@ final class ProtectionDowngrades {
         return lines;
     }
 
-    /** Any node takes up a catalog that the record places on it. */
+    /** Any node takes up a catalog that the cluster state places on it. */
     private static boolean serves(NodeAddress node, String role) {
         return role.equals(NodeConfig.CATALOG_SERVER) || node.roles().contains(role);
     }

@@ -43,7 +43,7 @@ import java.util.function.Predicate;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
-/** The resource DB, as the leader writes it. Nothing unreadable is ever stored. Thread-safe. */
+/** Validates and writes resources on the leader. A resource that cannot be parsed is never stored. Thread-safe. */
 final class ResourceService {
     /** For as long as a record has this very list of the resources of a type. */
     private static final DerivedValues.Key<List<ResourceView>> VIEWS = new DerivedValues.Key<>();
@@ -268,7 +268,7 @@ final class ResourceService {
         }
     }
 
-    /** The record forgets old jobs; the catalogs know all pieces. */
+    /** The cluster state forgets old jobs; the catalogs know all pieces. */
     private void requireNoPieces(UUID id) {
         StateQueries record = StateQueries.in(log.state());
         record.client(id)
@@ -348,7 +348,7 @@ final class ResourceService {
 
     private record Tried(ClusterState state, List<ForecastView.Refusal> refused) {}
 
-    /** Applies the changes to a copy of the record, which is what the record itself would do. */
+    /** Applies the changes to a copy of the cluster state, which is what the cluster state itself would do. */
     private Tried tryOut(ClusterState now, Requests.Changes changes) {
         if (changes.put().size() + changes.delete().size() > Requests.MOST_CHANGES) {
             throw new ApiException(

@@ -38,8 +38,8 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The owners' verdicts on restore tests, in the cluster state. Each is a resource that holds an owner's request as it was signed; what is
- * shown of it is read from these very bytes. Its name is client, time of the test and job, so a client's verdicts stand together, oldest
+ * The owners' verdicts on restore tests, in the cluster state. Each is a resource that holds the owner's signed request, and is
+ * displayed from exactly those bytes. Its name consists of client, test time and job, so a client's verdicts sort together, oldest
  * first. Thread-safe.
  */
 final class RestoreTestVerdicts {
@@ -74,7 +74,7 @@ final class RestoreTestVerdicts {
         return Moment.of(beganMicros + life(client).toNanos() / 1000);
     }
 
-    /** What the record keeps of a judgement. */
+    /** What the cluster state keeps of a judgement. */
     static Resource resource(OwnerApi.Judgement judgement, SignedRequest signed) {
         OwnerApi.RestoreTest test = judgement.test();
         Map<String, String> info = new HashMap<>(signed.headers());

@@ -17,9 +17,9 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Schedules the indexing of new backups ahead of searches: one idle client at a time, some minutes after its backup. An agent that misses
- * its turn catches up at its next backup or search. Run by the leader, in one thread; it looks at the record's jobs once in
- * {@link #QUIET}.
+ * Schedules the indexing of new backups ahead of searches: one idle client at a time, some minutes after its backup. An agent that
+ * misses its turn catches up at its next backup or search. Run by the leader, in one thread; it looks at the cluster state's jobs
+ * once in {@link #QUIET}.
  */
 public final class SearchIndexScheduler implements Runnable {
     private static final Logger LOG = LoggerFactory.getLogger(SearchIndexScheduler.class);

@@ -24,9 +24,9 @@ import java.util.PriorityQueue;
 import java.util.function.Function;
 
 /**
- * Merges the agents' results of one search. An agent may be a thief's. So little is read of it; it can name only
- * its client's backups, and paths that fit the pattern; and where there are more hits than the limit, clients take turns, so
- * that none can push out another's. Thread-safe; knows no clock and no wire.
+ * Merges the agents' results of one search. Agents may be compromised, so each response is bounded and may name only its own
+ * client's backups and matching paths. Beyond the limit, hits are taken round-robin so that no client crowds out another.
+ * Thread-safe; no clock or I/O.
  */
 final class SearchResultMerger {
     /** Read of one agent. */

@@ -36,8 +36,8 @@ import java.util.concurrent.Executors;
 import java.util.concurrent.Future;
 
 /**
- * Verifies the stores of both sites at an operator's request. Keeps nothing: each
- * store knows by the run's id how far it is, so that another leader can go on asking.
+ * Verifies the stores of both sites at an operator's request. Stateless: each store tracks its progress by run id, so a new leader
+ * can continue polling.
  */
 final class StoreVerifyService {
     private final ClusterLog log;
@@ -135,8 +135,8 @@ final class StoreVerifyService {
     }
 
     /**
-     * How many pieces a store lacks by the leader's record. The store has judged by its own node's, which
-     * is behind after a start.
+     * How many pieces a store lacks by the leader's cluster state. The store has judged by its own node's, which is behind after a
+     * start.
      */
     private int countLacking(Store store) throws RemoteException {
         List<ChunkId> proven =

@@ -8,9 +8,8 @@ import java.util.function.Function;
 import java.util.function.Supplier;
 
 /**
- * Serves a write here, or forwards it to the leader. Where the active site has none at the moment, because
- * one is being elected or members are being added, it waits for one: nothing has been done until then.
- * Thread-safe; blocks.
+ * Serves a write here, or forwards it to the leader. If the active site has no leader, during an election or a membership change,
+ * it waits for one before doing anything. Thread-safe; blocks.
  */
 final class WriteForwarder {
     private static final long POLL_MILLIS = 50;

@@ -1,8 +1,8 @@
 /**
- * What a node answers: {@link io.holdfast.node.api.NodeApi}, its status and its metrics.
+ * The server-side implementation of {@link io.holdfast.node.api.NodeApi}, including status and metrics.
  *
- * <p>{@code NodeService} sends each question to the room that knows the answer. What only the leader can say or
- * write is sent on to it.
+ * <p>Start at {@code NodeService}, which delegates each call to the responsible service. Calls that need the leader are forwarded
+ * to it.
  */
 @NullMarked
 package io.holdfast.node.service;

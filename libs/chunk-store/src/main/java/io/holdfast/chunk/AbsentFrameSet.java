@@ -13,11 +13,11 @@ import java.util.concurrent.Semaphore;
 import java.util.stream.LongStream;
 
 /**
- * The frames that a walk saw referenced but not stored, each as eight bytes of a hash that no client can predict. Beyond
- * {@value #MOST} it knows no more. Not thread-safe.
+ * The frames that a walk found referenced but missing, each stored as an eight-byte hash that clients cannot predict. Holds at most
+ * {@value #MOST}. Not thread-safe.
  *
- * <p>A client chooses its manifest, and how many sessions read it. So a process finds them for two sessions at a time (a client has one turn, so it takes one of them), and first
- * forgets the largest of the others until half as many are left. Who needs those again finds them anew.
+ * <p>A client controls its manifest and how many sessions read it. So a process builds at most two sets at a time (one per client),
+ * and first evicts the largest others until half as many entries remain. Evicted sets are recomputed on demand.
  */
 final class AbsentFrameSet {
     private static final int MOST = 8 << 20;

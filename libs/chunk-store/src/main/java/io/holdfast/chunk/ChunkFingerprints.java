@@ -8,17 +8,17 @@ import javax.crypto.spec.GCMParameterSpec;
 import javax.crypto.spec.SecretKeySpec;
 
 /**
- * Keyed hashes of plain chunks, by which an agent knows bytes that it has sealed before. They never leave the agent.
+ * Computes keyed hashes of plaintext chunks, by which an agent recognizes data it has already encrypted. They never leave the
+ * agent.
  *
  * <pre>
  * fewer than 2,048 bytes   HMAC-SHA-256(k1, 0 || plain)
  * others                   HMAC-SHA-256(k1, 1 || tag of AES-256-GCM(k2, nonce 0, plain))      both cut to 16 bytes
  * </pre>
  *
- * <p>Every byte of a backup passes here, and GCM's hash is about ten times as fast as SHA-256. It is a universal hash: who
- * does not know {@code k2} makes two chunks of 4 MiB collide with a chance of 2^-110 (NIST SP 800-38D, appendix B). That
- * holds while he sees no tag, so the HMAC hides it; the ciphertext is thrown away. This is why one nonce can serve all
- * chunks. Not thread-safe.
+ * <p>Every byte of a backup passes here, and GCM's hash is about ten times as fast as SHA-256. It is a universal hash: an attacker
+ * without {@code k2} makes two chunks of 4 MiB collide with a chance of 2^-110 (NIST SP 800-38D, appendix B). That holds while tags
+ * stay secret, so the HMAC hides them; the ciphertext is thrown away. This is why one nonce can serve all chunks. Not thread-safe.
  */
 final class ChunkFingerprints {
     private static final int LARGE_BYTES = 2048;

@@ -5,8 +5,8 @@ import java.util.Arrays;
 import java.util.HexFormat;
 
 /**
- * Name of a frame: the SHA-256 of all its bytes. So whoever holds a frame can check its name without any
- * key, and nobody can store other bytes under it. Compared as unsigned bytes.
+ * The id of a frame: the SHA-256 of its bytes. It can be verified without a key, and no other content can be stored under it.
+ * Compared as unsigned bytes.
  */
 public final class ChunkId implements Comparable<ChunkId> {
     /** Bytes of an id. */

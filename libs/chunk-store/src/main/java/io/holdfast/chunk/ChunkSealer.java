@@ -6,7 +6,7 @@ import javax.crypto.Cipher;
 import javax.crypto.Mac;
 
 /**
- * Compresses, seals and names chunks with a client's {@link ClientKeys}. {@link FrameDecoder} is the way back.
+ * Compresses and encrypts ("seals") chunks into frames with a client's {@link ClientKeys}. {@link FrameDecoder} is the inverse.
  *
  * <pre>
  * E            codec u8 || plain length u32 || raw bytes (codec 0) or one zstd frame (codec 1)
@@ -72,8 +72,8 @@ public final class ChunkSealer implements AutoCloseable {
     }
 
     /**
-     * A keyed hash of plain bytes, 16 bytes: to find again, without sealing it, what was sealed before.
-     * It is for the agent's own files: in a manifest it would let a thief pass off junk as known bytes.
+     * A keyed hash of plain bytes, 16 bytes: to find again, without sealing it, what was sealed before. It is for the agent's own
+     * files: in a manifest it would let an attacker pass off junk as known bytes.
      */
     public byte[] fingerprint(byte[] plain, int offset, int length) {
         return fingerprints.of(plain, offset, length);

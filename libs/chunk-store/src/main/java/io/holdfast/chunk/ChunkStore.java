@@ -7,15 +7,15 @@ import java.util.Optional;
 import java.util.UUID;
 
 /**
- * A store of frames in one total order, on one site. Port; the adapter for a folder is {@code
- * FolderChunkStore}. Thread-safe: many sessions append, read and tail at once.
+ * An append-only, totally ordered store of frames at one site, implemented by {@code FolderChunkStore}. Thread-safe: many sessions
+ * append, read and tail concurrently.
  *
  * <p>Appending is two steps: {@link #append} gives a frame its place, {@link #sync} makes all that
  * was appended before durable (file and folder fsynced). Only what is durable is visible to {@link
  * #tail}, to {@link #missing} and to an acknowledgement. A store never rewrites a frame in place.
  */
 public interface ChunkStore extends AutoCloseable {
-    /** Random identity made with the store's folder: a wiped store is another one. */
+    /** The random id created with the store's folder. A wiped store gets a new one. */
     UUID incarnation();
 
     /**
@@ -52,16 +52,15 @@ public interface ChunkStore extends AutoCloseable {
     List<ChunkId> commitPiece(UUID session, byte[] pieceFrame) throws IOException;
 
     /**
-     * What this store lends to the view of a client's session. Whoever serves nodes asks the store itself.
+     * The frame access behind a client session's scope. Calls from nodes use the store directly.
      *
      * @param session whose pins the frames get
      */
     ClientFrameScope.Frames frames(UUID session);
 
     /**
-     * As {@link #frames}; and where the store knows another one with the same frames, what turns out to be
-     * damaged here is put back from there, and the session goes on. Not for a rehearsal: on the day that it
-     * plays, there is no other one.
+     * Like {@link #frames}, with read repair from another store where one is known. Not for rehearsals, since a real disaster
+     * leaves no other store.
      *
      * @param budget pays for fetched frames that the store did not have
      */
@@ -72,11 +71,11 @@ public interface ChunkStore extends AutoCloseable {
     /** Begins a session, which may read for long without asking for a pin; {@link #release} ends it. */
     default void begin(UUID session) {}
 
-    /** Ends a session: its pins go. */
+    /** Ends a session and releases its pins. */
     void release(UUID session);
 
     /**
-     * A frame by its id, which is checked.
+     * Reads a frame and verifies it against its id.
      *
      * @throws StoreException.Missing when it is not here
      * @throws StoreException.Corrupt when its bytes have another id
@@ -110,8 +109,8 @@ public interface ChunkStore extends AutoCloseable {
             Optional<String> damage) {}
 
     /**
-     * How much {@link #tail} gives between two positions. Whoever shows how far something is asks for this
-     * again and again, also while millions of frames are left.
+     * Returns the frame and byte counts that {@link #tail} yields between two positions. Progress displays poll this, even with
+     * millions of frames left.
      */
     default LogRange stretch(LogPosition from, LogPosition to) throws IOException {
         long frames = 0;
@@ -152,7 +151,7 @@ public interface ChunkStore extends AutoCloseable {
     Usage usage();
 
     /**
-     * Frames and bytes held, and what there is room for.
+     * The store's size and remaining capacity.
      *
      * @param freeBytes of the file system below
      * @param diskBytes all of them
@@ -169,8 +168,8 @@ public interface ChunkStore extends AutoCloseable {
         private static final long MOST_RESERVED = 2L << 30;
 
         /**
-         * Free bytes that clients must leave: a twentieth of the disk, at most 2 GiB. Replication, what keeps
-         * the store in order, and whatever else a node has on this disk go on when one client fills the rest.
+         * The free space that clients cannot use: 5% of the disk, at most 2 GiB. It keeps replication, store maintenance and the
+         * node's other files working when a client fills the rest.
          */
         public long reservedBytes() {
             return Math.min(diskBytes / 20, MOST_RESERVED);

@@ -15,15 +15,14 @@ import java.util.function.ToIntFunction;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The frames of a store that one session of a client may name: those that it sent, and those below the client's own
- * pieces. Any other frame is answered as missing, so a client can neither read nor commit another client's data by its id.
- * What only others have is sent once more, and stored once.
+ * The frames that a client's session may reference: those it uploaded, and those reachable from the client's own pieces. All others
+ * are reported as missing, so a client cannot read or commit another client's data by id. Such frames are uploaded again but stored
+ * once.
  *
  * <p>Lookups find only durable frames, so a frame that was sent counts as missing until the store has synced it.
  *
- * <p>The pieces are walked when the first question needs it: every NODE below them is read once. Memory is
- * a few {@link FrameSet}s of the frames that it knows. A reader need not wait for that: it may read a piece, and then what
- * it has read names.
+ * <p>The pieces are walked lazily, reading each NODE once, into a few {@link FrameSet}s. A reader need not wait for the walk: it
+ * may read a piece, and then any frame referenced by one it has read.
  *
  * <p>Thread-safe.
  */

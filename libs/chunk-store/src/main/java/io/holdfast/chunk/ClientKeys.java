@@ -124,8 +124,8 @@ public final class ClientKeys {
     }
 
     /**
-     * The keys of a client whose own copies are lost, or in a thief's hands: a new own secret, and the older
-     * ones from what the record keeps of them.
+     * The keys of a client whose own copies are lost, or in an attacker's hands: a new own secret, and the older ones from what the
+     * cluster state keeps of them.
      *
      * @param older own secrets by epoch, each in the slot that {@link #recoverySlot} gave
      * @throws WrongKey when a slot is not for this recovery key
@@ -152,7 +152,7 @@ public final class ClientKeys {
     }
 
     /**
-     * The keys that a client has now, from what the record keeps of them: for one more agent of it.
+     * The keys that a client has now, from what the cluster state keeps of them: for one more agent of it.
      *
      * @param slots as for {@link #recover}; at least one
      * @throws WrongKey when a slot is not for this recovery key

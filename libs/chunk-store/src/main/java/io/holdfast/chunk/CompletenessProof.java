@@ -7,10 +7,9 @@ import java.util.List;
 import java.util.Set;
 
 /**
- * Proves that everything below a root is held, by the clear headers of NODE frames: no key needed.
- * Iterative; memory is a {@link FrameSet} of nodes. What was
- * proven stays proven until {@link #forget}, across pieces and sessions, so that the next backup of
- * a mostly unchanged tree reads only its new nodes. Thread-safe.
+ * Verifies from the cleartext NODE headers, without a key, that all frames below a root are stored. Iterative; uses one
+ * {@link FrameSet} of nodes. Results are cached across pieces and sessions until {@link #forget}, so the next backup of a mostly
+ * unchanged tree reads only its new nodes. Thread-safe.
  */
 public final class CompletenessProof {
     /** Most missing ids that one proof tells. */

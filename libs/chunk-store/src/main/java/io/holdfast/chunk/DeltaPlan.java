@@ -7,8 +7,7 @@ import java.util.List;
 import java.util.Set;
 
 /**
- * What one store holds and another lacks, from their inventories: what catch-up has to move, no more
- * and no less. Pure.
+ * The frames that one store has and another lacks, computed from their inventories: exactly what a catch-up must transfer. Pure.
  *
  * @param frames what to move, in the source's log order, each id once
  * @param bytes sum of their frame bytes

@@ -5,16 +5,16 @@ import java.util.Optional;
 import java.util.UUID;
 
 /**
- * Jobs that have been over for a while, as the leader's record knows them, and the one PIECE frame that each has
- * reported. Any other whole piece of such a job is nobody's: no catalog lists it, so nobody could ever expire
- * it. An agent that died between commit and report leaves one; a stolen one could leave thousands.
+ * Jobs that ended some time ago, with the PIECE frame that each reported to the leader. Any other complete piece of such a job is
+ * an orphan: no catalog lists it, so it could never expire. An agent that crashes between commit and report leaves one; a
+ * compromised agent could leave thousands.
  *
  * @param pieces by job; empty where a job has reported none
- * @param revoked until which second since 1970 clients are revoked: the part pieces of their jobs until then are nobody's, too,
- *     also where the record has forgotten the job
+ * @param revoked until which second since 1970 clients are revoked: the part pieces of their jobs until then are orphans, too, also
+ *     where the cluster state has dropped the job
  */
 public record EndedJobs(Map<UUID, Optional<ChunkId>> pieces, Map<UUID, Long> revoked) {
-    /** Knows of none: every whole piece is somebody's. */
+    /** No ended jobs, so no piece is an orphan. */
     public static final EndedJobs NONE = new EndedJobs(Map.of());
 
     /** Copies both. */
@@ -28,13 +28,13 @@ public record EndedJobs(Map<UUID, Optional<ChunkId>> pieces, Map<UUID, Long> rev
         this(pieces, Map.of());
     }
 
-    /** Whether a part piece is nobody's. */
+    /** Whether a part piece is an orphan. */
     public boolean disownPart(PieceHeader part) {
         return part.record().backupTimeMicros() / 1_000_000
                 <= revoked.getOrDefault(part.record().client(), Long.MIN_VALUE);
     }
 
-    /** Whether a whole piece is nobody's. */
+    /** Whether a whole piece is an orphan. */
     public boolean disown(UUID job, ChunkId header) {
         Optional<ChunkId> reported = pieces.get(job);
         return reported != null && !reported.equals(Optional.of(header));

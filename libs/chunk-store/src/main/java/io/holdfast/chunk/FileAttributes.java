@@ -10,8 +10,7 @@ import java.util.SortedMap;
 import java.util.TreeMap;
 
 /**
- * What a data piece keeps of a file besides its name and content. The arrays pass to it: neither
- * giver nor reader may change them.
+ * The metadata of a backed-up file. Takes ownership of the arrays, which must not be modified.
  *
  * @param mode the 12 permission bits
  * @param uid unsigned 32 bits

@@ -8,9 +8,8 @@ import java.util.Map;
 import java.util.Optional;
 
 /**
- * A folder's entries as bytes that are equal only for equal entries, and far cheaper to make than its nodes: by their fingerprint
- * a backup knows a folder that is as it was. They are no format, and are never stored. Of a reference they hold the id, which
- * fixes its key. They begin with eight bytes of ones.
+ * A cheap, injective encoding of a folder's entries, whose fingerprint lets a backup detect an unchanged folder without building
+ * its nodes. Never stored. References are encoded by id, which determines the key. Starts with eight 0xFF bytes.
  */
 public final class FolderEntryEncoding {
     private static final int MOST_BYTES = 1 << 20;

@@ -8,9 +8,8 @@ import java.util.List;
 import java.util.UUID;
 
 /**
- * The bytes of one chunk as stored and sent: a clear header, and a body that is sealed unless the
- * frame is a PIECE. Its name is the SHA-256 of all of them. Whoever has no key can check the name and
- * follow the child ids; whoever has a {@link Reference} can read.
+ * One chunk as stored and transferred: a cleartext header and a body, which is encrypted except in a PIECE frame. Its id is the
+ * SHA-256 of both. Verifying the id and following child ids needs no key; reading the body needs a {@link Reference}.
  *
  * <p>Layout, version 2; numbers are big-endian:
  *
@@ -157,7 +156,7 @@ public final class Frame {
     }
 
     /**
-     * What a frame says in clear.
+     * The cleartext header of a frame.
      *
      * @param children what it refers to, in the order of the header
      * @param headerBytes bytes before the body

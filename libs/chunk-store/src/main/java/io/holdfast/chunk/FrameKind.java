@@ -1,6 +1,6 @@
 package io.holdfast.chunk;
 
-/** What a frame holds. The code stands in the frame's clear header. */
+/** The type of a frame, stored as a code in its cleartext header. */
 public enum FrameKind {
     /** A chunk of file content. No children. */
     DATA(1),

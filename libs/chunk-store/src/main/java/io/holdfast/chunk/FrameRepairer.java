@@ -11,14 +11,14 @@ import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.Function;
 
 /**
- * Repairs a store's missing or damaged frames from the other site's store. Needs no key: a
- * frame's id is the hash of its sealed bytes, so whoever sends it cannot lie.
+ * Repairs a store's missing or damaged frames from the other site's store. Needs no key: a frame's id is the hash of its encrypted
+ * bytes, so forgeries are detected.
  *
- * <p>One rule bounds what it adds. A frame that is damaged here is put back also where clients have no room, while the node keeps
- * its own ({@link ChunkStore.Usage#roomBytes}). Any other is fetched at a client's cost ({@link Budget}): the other site may have
- * more of it than this disk takes.
+ * <p>A locally damaged frame is replaced even when clients are out of space, as long as the node's reserve remains
+ * ({@link ChunkStore.Usage#roomBytes}). Any other frame is charged to a client ({@link Budget}), since the other site may hold more
+ * than this disk can.
  *
- * <p>Thread-safe. Cost: one question to the other store for up to {@value #BATCH} frames.
+ * <p>Thread-safe. Cost: one request to the other store for up to {@value #BATCH} frames.
  */
 public final class FrameRepairer {
     private static final int BATCH = 256;
@@ -35,7 +35,7 @@ public final class FrameRepairer {
          */
         void read(List<ChunkId> ids, Sink sink) throws IOException;
 
-        /** Some frames of its log after a position; none at its end. Without them, deep pieces are mended slowly. */
+        /** Some frames of its log after a position; none at its end. Without them, deep pieces are repaired slowly. */
         default List<ChunkStore.TailEntry> tail(LogPosition from) throws IOException {
             return List.of();
         }
@@ -71,7 +71,7 @@ public final class FrameRepairer {
     private final AtomicLong mended = new AtomicLong();
 
     /**
-     * Mends {@code store}, which stays the caller's.
+     * Repairs {@code store}, which stays the caller's.
      *
      * @param budgets at whose cost a piece is completed
      */
@@ -92,14 +92,14 @@ public final class FrameRepairer {
      * Puts frames back, durably. A PIECE comes with all below it; but a pool's member, which has only a share, gets back a damaged one alone.
      *
      * @return those that the other store has not whole, either
-     * @throws StoreException.Full when there is no room for one
+     * @throws StoreException.Full when there is no space for one
      * @throws IOException when one of the stores fails; what was put back stays
      */
     public List<ChunkId> mend(List<ChunkId> ids) throws IOException {
         return mend(ids, Budget.unlimited(store));
     }
 
-    /** The same, at somebody's cost. */
+    /** The same, charged to a budget. */
     public List<ChunkId> mend(List<ChunkId> ids, Budget budget) throws IOException {
         UUID session = UUID.randomUUID();
         store.begin(session);
@@ -218,7 +218,7 @@ public final class FrameRepairer {
      * Makes a piece whole: its PIECE frame, and all below it.
      *
      * @return what neither store has whole; at most 10,000 ids, empty when the piece is whole
-     * @throws StoreException.Full when there is no room for it; the message names piece and client, and goes on from a store's name
+     * @throws StoreException.Full when there is no space for it; the message names piece and client, and goes on from a store's name
      * @throws IOException when one of the stores fails; what was put back stays
      */
     public List<ChunkId> complete(ChunkId piece) throws IOException {
@@ -286,7 +286,7 @@ public final class FrameRepairer {
     }
 
     /**
-     * Fetches each NODE that only the other store has, at the cost of its inventory: a stolen client's manifest may have a
+     * Fetches each NODE that only the other store has, at the cost of its inventory: a compromised client's manifest may have a
      * million levels, and everybody's pieces wait behind it. What no piece needs is collected again.
      */
     private void mendAllNodes(UUID session, Budget budget) throws IOException {

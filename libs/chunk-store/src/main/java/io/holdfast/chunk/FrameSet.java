@@ -6,9 +6,9 @@ import java.util.function.IntConsumer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Some frames of a store, by number. A set takes memory for what is in it, and hardly any for the size of the store:
- * two to four bytes for a frame that stands alone, and a bit for one among many. A {@link BitSet} would take 12 MB for
- * the newest of a hundred million frames, and every session has several sets. Not thread-safe.
+ * A compressed set of frame numbers. Memory depends on the content, not the store's size: two to four bytes per isolated frame, one
+ * bit in dense ranges. A {@link BitSet} would take 12 MB for the newest of a hundred million frames, and every session has several
+ * sets. Not thread-safe.
  */
 public final class FrameSet {
     private static final int PAGE_BITS = 14;

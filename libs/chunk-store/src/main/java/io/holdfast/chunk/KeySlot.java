@@ -25,10 +25,9 @@ import javax.crypto.spec.HKDFParameterSpec;
 import javax.crypto.spec.SecretKeySpec;
 
 /**
- * A secret sealed for one holder: for the EC P-256 key of a certificate (or the cluster's recovery
- * key), or for whoever knows a passphrase. A slot says what is in it and whom that concerns, under the
- * seal, so that it cannot be passed off as another one. Opening one needs no server. It does not say who
- * made it: whoever takes a slot from a server must know that otherwise. Stateless; safe from any thread.
+ * A secret encrypted for one holder: an EC P-256 key (of a certificate, or the recovery key) or a passphrase. The content type and
+ * subject are authenticated, so one slot cannot be substituted for another. Decryption needs no server. The creator is not
+ * authenticated; callers must establish that separately. Stateless; thread-safe.
  *
  * <p>Layout, version 2; numbers are big-endian:
  *

@@ -11,8 +11,7 @@ import java.util.Objects;
 import java.util.Optional;
 
 /**
- * One file, directory, symbolic link or special file of a data piece. The arrays pass to the entry:
- * neither giver nor reader may change them.
+ * One file, directory, symbolic link or special file of a data piece. Takes ownership of the arrays, which must not be modified.
  *
  * @param name bytes as the file system has them, without '/' or NUL, neither "." nor ".."; empty
  *     only for the root of a piece
@@ -316,7 +315,7 @@ public record ManifestEntry(
         return Objects.hash(Arrays.hashCode(name), type, size, attributes.modified());
     }
 
-    /** Type and name, for people. */
+    /** Type and name, for display. */
     @Override
     public String toString() {
         return type + " " + printable(name) + " (" + size + " bytes)";

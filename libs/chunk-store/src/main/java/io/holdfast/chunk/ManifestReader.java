@@ -44,7 +44,7 @@ public final class ManifestReader {
         FrameDecoder.Opened open(Reference node) throws IOException;
     }
 
-    /** Says whether there is memory to go on. Any thread asks it. */
+    /** Checks whether there is enough memory to continue. Called from any thread. */
     public interface Room {
         /** @param bytes that are about to be taken, at most @throws IOException to end the reading */
         void require(long bytes) throws IOException;
@@ -81,7 +81,7 @@ public final class ManifestReader {
     private final NodeSource source;
     private final Room room;
 
-    /** A reader from {@code source}, for who keeps little of what he reads. */
+    /** A reader from {@code source}, for callers that retain little of what they read. */
     public ManifestReader(NodeSource source) {
         this(source, _ -> {});
     }
@@ -115,7 +115,7 @@ public final class ManifestReader {
         return () -> new Entries(first);
     }
 
-    /** The same, for who must know what he holds. */
+    /** The same, for callers that must account for the memory they hold. */
     public EntryIterator iterator(Reference node) throws IOException {
         return (EntryIterator) entries(node).iterator();
     }
@@ -470,8 +470,8 @@ public final class ManifestReader {
     }
 
     /**
-     * The chunks of a large file, read as the list is walked; one node of each level is kept, while there is memory: a
-     * restore has many files under way.
+     * The chunks of a large file, read as the list is walked; one node of each level is kept, while there is memory: a restore has
+     * many files in progress.
      */
     private final class SplitContent extends ReferenceList {
         private final Reference root;

@@ -1,8 +1,8 @@
 package io.holdfast.chunk;
 
 /**
- * The frames that a walk has yet to visit, by number, newest first. The cost of a step has a bound
- * however the frames are spread, so that nobody can make a walk long by the order in which he sends frames.
+ * The frames that a walk has yet to visit, by number, newest first. Each step has bounded cost, so a client cannot slow a walk down
+ * through its upload order.
  *
  * <p>Memory: that of a {@link FrameSet}. Not thread-safe.
  */

@@ -43,7 +43,7 @@ final class MissingFrames {
         missing.add(id);
     }
 
-    /** Whether an answer has no room for more ids. */
+    /** Whether an answer has no space for more ids. */
     boolean isFull() {
         return missing.size() >= CompletenessProof.MAX_MISSING;
     }

@@ -3,7 +3,7 @@ package io.holdfast.chunk;
 import com.google.protobuf.ByteString;
 import java.util.List;
 
-/** The children of an opened node: ids of its clear header, keys of its seal, in one order. */
+/** The children of a decrypted node: ids from its cleartext header and keys from its body, in the same order. */
 final class NodeChildren {
     private final List<ChunkId> ids;
     private final ByteString keys;

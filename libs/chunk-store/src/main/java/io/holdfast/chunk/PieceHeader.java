@@ -25,10 +25,9 @@ import javax.crypto.spec.SecretKeySpec;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What makes a manifest a data piece: the catalog's record in clear, how to read the piece, and the key
- * of its root, sealed. It is the body of a PIECE frame, so that a catalog can be rebuilt from the store
- * alone, without keys, and a piece be restored from the store alone, with the client's secret or the
- * cluster's recovery key.
+ * The body of a PIECE frame: the cleartext catalog record, the parameters for reading the piece, and its encrypted root key. With
+ * it, a catalog can be rebuilt from the store alone without keys, and a piece can be restored from the store alone with the
+ * client's secret or the recovery key.
  *
  * <p>The root's key is sealed with {@code HMAC-SHA-256(client's secret, domain || root id || all clear
  * fields)}: nobody without that secret can give the tree another name, time or owner, or a name another

@@ -8,13 +8,13 @@ import java.util.function.Predicate;
 
 /** A store's view of the pool that it may belong to. A member has all PIECE and NODE frames, and its share of the chunks. */
 public interface PoolMembership {
-    /** Of a store that is all there is. */
+    /** For a standalone store. */
     PoolMembership NONE = (_, _) -> new Alone(_ -> false);
 
-    /** Asked before each mark, with its pieces that are no roots. It may bring the store roots that only others had. */
+    /** Called before each mark, with the pieces that are not roots. May fetch roots that only other members have. */
     Marking beforeMark(Set<ChunkId> expired, EndedJobs ended) throws IOException;
 
-    /** Whether the store has company now. */
+    /** Whether the store is currently in a pool. */
     default boolean isPooled() {
         return false;
     }
@@ -24,7 +24,7 @@ public interface PoolMembership {
         return Optional.empty();
     }
 
-    /** Whether a frame is another member's to have, so that this store may lack it. */
+    /** Whether another member owns a frame, so that this store may lack it. */
     default boolean isElsewhere(ChunkId id) {
         return false;
     }
@@ -34,7 +34,7 @@ public interface PoolMembership {
         return true;
     }
 
-    /** False while this member does not know that it has its share, or another one is silent or hurt. */
+    /** False until this member knows that it has its share, and while another is unreachable or damaged. */
     default boolean isSound() {
         return true;
     }
@@ -44,7 +44,7 @@ public interface PoolMembership {
         return false;
     }
 
-    /** How a mark is to go. */
+    /** How a mark phase should proceed. */
     sealed interface Marking {}
 
     /**
@@ -63,7 +63,7 @@ public interface PoolMembership {
      *
      * @param handedOver PIECE frames of which every other member was just seen to have its share. Below these, chunks do not stay
      *     for which {@code owns} is false
-     * @param kept frames below pieces that the store has had no room for: they stay, with all that they reach
+     * @param kept frames below pieces that the store has had no space for: they stay, with all that they reach
      */
     record Shared(Predicate<ChunkId> owns, Set<ChunkId> handedOver, FrameSet kept)
             implements Marking {}

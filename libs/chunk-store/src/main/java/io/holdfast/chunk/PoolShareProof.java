@@ -19,9 +19,9 @@ import java.util.stream.IntStream;
  * One member's part of the proof that a pool holds a complete piece. Every member has all nodes of a manifest, and of its chunks
  * those that it owns; so each walks the manifest alone, and looks for its own.
  *
- * <p>A node does not say of which kind its children are. A member that lacks one of another owner cannot know whether that
- * hides chunks of its own. But the owner knows. So each member also answers a digest of the nodes that it has walked: the
- * piece is whole when nobody lacks anything and all digests are equal. Reads each node once; remembers nothing.
+ * <p>A node does not record its children's kinds, so a member that lacks another owner's child cannot tell whether its own chunks
+ * lie below it. Each member therefore also returns a digest of the nodes it walked. The piece is complete when no member lacks
+ * anything and all digests match. Reads each node once; caches nothing.
  */
 public final class PoolShareProof {
     /** The nodes have a digest for each first byte of their ids, so that a difference is found by asking for few of them. */

@@ -16,10 +16,9 @@ import java.util.Arrays;
 import java.util.UUID;
 
 /**
- * The recovery key of a dedup domain: whoever has it can open every piece of it, with nothing but a store.
- * It stands in the record, sealed under a passphrase, and is opened where a person types that. Clients seal
- * their secrets for its public half, which the sealed key carries too: a server cannot put another one in
- * its place.
+ * The recovery key of a dedup domain, which decrypts all its pieces given only a store. It is kept in the cluster state under a
+ * passphrase, and decrypted only where the user enters that. Clients encrypt their secrets for its public key, which the encrypted
+ * key also contains, so a server cannot substitute another.
  */
 public final class RecoveryKey {
     private final PublicKey publicKey;
@@ -42,7 +41,7 @@ public final class RecoveryKey {
         }
     }
 
-    /** The key as it stands in the record. The caller wipes the passphrase. */
+    /** The key as it appears in the cluster state. The caller wipes the passphrase. */
     public byte[] sealed(UUID domain, char[] passphrase, SecureRandom random) {
         byte[] publicBytes = publicKey.getEncoded();
         byte[] privateBytes = privateKey.getEncoded();

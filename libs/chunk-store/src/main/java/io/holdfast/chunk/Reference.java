@@ -4,9 +4,8 @@ import io.holdfast.standard.FormatException;
 import java.util.Arrays;
 
 /**
- * A chunk reference: the id of its frame, and the key that decrypts it. Whoever has a
- * reference can read the chunk and all below it; whoever has only the id can do no more than ask for
- * sealed bytes. So references travel inside seals alone.
+ * A chunk reference: the id of its frame, and the key that decrypts it. A reference gives access to the chunk and everything below
+ * it, while an id only fetches ciphertext. References are therefore only transferred encrypted.
  *
  * <p>Immutable; equal by id and key.
  */

@@ -4,7 +4,7 @@ import java.util.AbstractList;
 import java.util.List;
 import java.util.RandomAccess;
 
-/** An immutable list of references that is read where it lies, and is not a million objects. */
+/** An immutable list of references, read in place to avoid one object per element. */
 abstract class ReferenceList extends AbstractList<Reference> implements RandomAccess {
     /** References that determine the whole list, and are known without fetching. */
     List<Reference> roots() {

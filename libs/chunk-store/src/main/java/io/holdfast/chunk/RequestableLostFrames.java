@@ -6,8 +6,8 @@ import java.security.MessageDigest;
 import java.util.UUID;
 
 /**
- * The frames missing from a store that a restore may request, because nodes that it has read refer to them. Eight bytes for each, of a
- * hash that no client can foresee; at most 8 MiB, and beyond that it knows no more. Not thread-safe, but for {@link #bytes}.
+ * The frames missing from a store that a restore may request, because nodes that it has read refer to them. Each is an eight-byte
+ * hash that clients cannot predict; entries beyond 8 MiB are dropped. Not thread-safe, except for {@link #bytes}.
  */
 final class RequestableLostFrames {
     private static final int MOST = 1 << 19;

@@ -20,8 +20,8 @@ import javax.crypto.spec.GCMParameterSpec;
 import javax.crypto.spec.SecretKeySpec;
 
 /**
- * Compresses and seals a stream of any length that a client keeps for itself. Only the client's present own secret opens
- * it. No byte is given out before it is verified, and a stream that was cut or reordered is refused.
+ * Compresses and encrypts a stream of any length for a client's own use, with its current secret. Bytes are authenticated before
+ * they are returned; truncation and reordering are detected.
  *
  * <pre>
  * stream  salt (32 random bytes) || block ... || block of no plain bytes

@@ -2,7 +2,7 @@ package io.holdfast.chunk;
 
 import java.io.IOException;
 
-/** A chunk store could not do what was asked. Sealed by what the caller can do about it. */
+/** A failed chunk store operation. The subtypes distinguish what the caller can do about it. */
 public abstract sealed class StoreException extends IOException {
     private StoreException(String message) {
         super(message);

@@ -8,13 +8,11 @@ import java.util.List;
 import java.util.UUID;
 
 /**
- * A read-only view of a running store at one moment, for rehearsals. Frames that
- * came later are not tailed; what is asked by id is answered whenever it is there, because an id
- * always means the same bytes. Nothing can be appended or committed. Thread-safe, as the store is.
+ * A read-only view of a running store at one moment, for rehearsals. Tailing excludes later frames; reads by id return any stored
+ * frame, since ids are content hashes. Appends and commits are refused. Thread-safe.
  *
- * <p>{@link #pin} is where a rehearsal keeps a collector away from what it reads: the ids that it needs
- * are pinned in the store for one session of this view, until it is closed. Pins are in memory and die
- * with the process, as a rehearsal does.
+ * <p>{@link #pin} protects frames from garbage collection until this view is closed. Pins are in memory and end with the process,
+ * as a rehearsal does.
  */
 public final class StoreSnapshot implements ChunkStore {
     private final ChunkStore store;

@@ -4,8 +4,8 @@ import java.io.IOException;
 import java.util.function.Consumer;
 
 /**
- * Visits each stored frame below some roots once, at any nesting depth. Reads no DATA;
- * takes two {@link FrameSet}s of what it visits. For one thread.
+ * Visits each stored frame below some roots once, at any nesting depth. Reads no DATA; takes two {@link FrameSet}s of what it
+ * visits. Not thread-safe.
  */
 public final class StoredFrameWalker {
     private final CompletenessProof.StoredFrames store;
@@ -34,7 +34,7 @@ public final class StoredFrameWalker {
     /**
      * Visits a frame, and adds its children.
      *
-     * @param lacking told of each child that is not held, or of the frame itself when it turns out damaged
+     * @param lacking notified of each child that is not held, or of the frame itself when it turns out damaged
      */
     public ChunkId next(Consumer<ChunkId> lacking) throws IOException {
         int number = waiting.next();

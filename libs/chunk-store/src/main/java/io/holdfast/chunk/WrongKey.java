@@ -1,6 +1,6 @@
 package io.holdfast.chunk;
 
-/** A secret is sealed for another key, or was changed. Nothing was opened. */
+/** Decryption failed: the secret is encrypted for another key, or was modified. */
 public final class WrongKey extends Exception {
     private static final long serialVersionUID = 2;
 

@@ -1,11 +1,10 @@
 /**
- * Bytes: content-defined chunks, sealed frames, packs on disk, manifests.
+ * The deduplicating storage format: content-defined chunks, encrypted frames, packs and manifests.
  *
- * <p>The journey of a byte: {@code Chunker} cuts a stream, {@code ChunkSealer} names (keyed SHA-256),
- * compresses and encrypts a chunk into a {@code Frame}, {@link io.holdfast.chunk.ChunkStore} keeps
- * frames in packs in one total order. A {@code Manifest} is a tree of NODE frames, and a PIECE frame
- * makes it a data piece. Whoever has no key can still prove that a piece is whole, because child ids
- * stand in clear headers, and that a frame is what was stored, because its SHA-256 is in the index.
+ * <p>{@code Chunker} splits a stream, {@code ChunkSealer} compresses and encrypts ("seals") each chunk into a {@code Frame}, and
+ * {@link io.holdfast.chunk.ChunkStore} appends frames to packs in one total order. A manifest is a tree of NODE frames; a PIECE
+ * frame on top makes it a data piece, that is, one backup. No key is needed to verify that a piece is complete, because child ids
+ * are in cleartext headers, or that a frame is intact, because its id is its SHA-256.
  */
 @NullMarked
 package io.holdfast.chunk;

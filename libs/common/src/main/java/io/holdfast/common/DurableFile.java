@@ -13,7 +13,7 @@ import java.nio.file.attribute.FileAttribute;
 import java.nio.file.attribute.PosixFilePermissions;
 import java.util.Set;
 
-/** Small files that stand whole, old or new, after a loss of power. */
+/** Writes small files atomically and durably: after a power loss, a file has either its old or its new content. */
 public final class DurableFile {
     /** The JDK copies what is written into native memory, and each thread keeps the largest such buffer. */
     private static final int AT_ONCE = 256 << 10;

@@ -12,8 +12,8 @@ import java.util.Locale;
 import java.util.Optional;
 
 /**
- * Explains which files this process may not read, and why. A file below a folder that is closed to it looks as if it
- * were not there; whoever then says that it is lost gives dangerous advice.
+ * Explains which files this process may not read, and why. A file in an inaccessible folder looks missing, and reporting it as lost
+ * would lead to dangerous advice.
  */
 public final class FileAccessCheck {
     private static final int MAX_LINKS = 40;

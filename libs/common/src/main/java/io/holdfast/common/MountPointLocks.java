@@ -15,8 +15,8 @@ import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.Semaphore;
 
 /**
- * Locks a mount point for one job at a time. It stands outside the package {@code files}, because a pushed {@code files} has its
- * own copy of every class in there, and {@code snap} uses the one that is built in. Thread-safe.
+ * Locks a mount point for one job at a time. It is outside the package {@code files}, because a pushed {@code files} has its own
+ * copy of every class in there, and {@code snap} uses the one that is built in. Thread-safe.
  */
 public final class MountPointLocks {
     private static final Duration POLL = Duration.ofMillis(200);

@@ -37,10 +37,7 @@ public final class PathEscaper {
         return text.toString();
     }
 
-    /**
-     * The paths that somebody may mean who typed this: first as {@link #of} spells them, then, when that
-     * is another, exactly as it stands there.
-     */
+    /** The paths that typed text may mean: first unescaped as by {@link #of}, then literally, if that differs. */
     public static List<byte[]> readings(String typed) {
         byte[] exact = typed.getBytes(StandardCharsets.UTF_8);
         ByteArrayOutputStream read = new ByteArrayOutputStream(exact.length);

@@ -15,9 +15,8 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Keeps the alarms of one process: for each subject and kind how many there were, and the last one. At
- * most {@value #MAX_ALARMS} are kept; the one that was repeated longest ago goes first. The log has
- * each at once, and repeated ones every minute. Nothing is kept across a restart. Thread-safe.
+ * Keeps a process's security alarms in memory: the count and latest occurrence per subject and kind. Holds at most
+ * {@value #MAX_ALARMS}, evicting the least recently raised. New alarms are logged immediately, repeats once a minute. Thread-safe.
  */
 public final class SecurityAlarmLog implements SecurityAlarms {
     /** How many subjects and kinds are kept. */
@@ -32,7 +31,7 @@ public final class SecurityAlarmLog implements SecurityAlarms {
     private final Map<Key, Kept> kept = new HashMap<>();
 
     /**
-     * What happened again and again.
+     * What happened repeatedly.
      *
      * @param subject who did it
      * @param kind what it was

@@ -6,10 +6,9 @@ import java.util.function.Function;
 import java.util.function.Predicate;
 
 /**
- * Caches what was computed from an immutable value, for as long as that instance is reachable. The cluster's record shares all
- * that a change leaves alone, so a resource, or the list of all clients, is the same object until it changes, and nothing has to be
- * told that it is out of date. A result must not refer to its key, or neither would ever go. Thread-safe; two threads may both work
- * one out.
+ * Caches what was computed from an immutable value, for as long as that instance is reachable. Cluster states share unchanged
+ * parts, so a resource or list keeps its identity until it changes and no invalidation is needed. A result must not reference its
+ * key, or neither is ever collected. Thread-safe; two threads may compute the same result.
  *
  * @param <K> compared by identity
  * @param <V> what is worked out

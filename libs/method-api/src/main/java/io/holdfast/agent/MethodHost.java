@@ -4,7 +4,7 @@ import java.nio.file.Path;
 import java.time.InstantSource;
 
 /**
- * What an agent gives a method when it makes it. The class of the package {@code files} has a public constructor that takes one.
+ * The environment that an agent passes to a new method. The class of the package {@code files} has a public constructor that takes one.
  *
  * @param version what the method must tell as its version
  * @param dataDir the agent's folder; a method may keep a folder of its own there

@@ -1,4 +1,4 @@
-/** The entry points whose names are published: {@code AgentMain}, and the {@code MethodHost} that a method is given. */
+/** Published agent names: {@code MethodHost} in this module, and {@code AgentMain} in {@code media-agent}. */
 @NullMarked
 package io.holdfast.agent;
 

@@ -39,8 +39,8 @@ import java.util.stream.Stream;
 import org.slf4j.LoggerFactory;
 
 /**
- * The program of a child: does one {@link ChildTask}, and ends. When its agent hangs up or dies, or at SIGTERM, it stops as a
- * cancelled job does, and undoes what such a job undoes.
+ * The entry point of a child process: runs one {@link ChildTask} and exits. If the agent disconnects or dies, or on SIGTERM, it
+ * stops and cleans up like a cancelled job.
  */
 public final class ChildMain {
     private static final Duration PROGRESS_PERIOD = Duration.ofMillis(250);

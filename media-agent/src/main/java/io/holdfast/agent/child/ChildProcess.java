@@ -22,7 +22,7 @@ import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
 import java.util.regex.Pattern;
 
-/** One child process, as its agent sees it. However that ends, the agent goes on. For one thread. */
+/** The agent's handle on one child process, whose failure does not affect the agent. Not thread-safe. */
 final class ChildProcess implements AutoCloseable {
     /** The agent's options that say how fast a JVM is, and where it finds things. Others may name a port or a file to write. */
     private static final Pattern INHERITED =

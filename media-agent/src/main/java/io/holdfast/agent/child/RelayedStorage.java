@@ -20,7 +20,7 @@ import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.LinkedBlockingQueue;
 import java.util.concurrent.atomic.AtomicLong;
 
-/** The storage as a child sees it: it can be read, through the agent's {@link FrameRelay}, and no more. Thread-safe. */
+/** A child process's read-only access to the storage, through the agent's {@link FrameRelay}. Thread-safe. */
 final class RelayedStorage implements JobStorage {
     private static final ToChild HUNG_UP =
             ToChild.newBuilder().setFailure("The agent has ended this task").build();

@@ -42,9 +42,8 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * The names in all backups of one client, in one sealed file. Each order says which pieces there are. One thread then brings
- * the file up to date, and ends; searches meanwhile read the file as it was. A file that is damaged, or was sealed before a
- * rotation of the key, is made anew. Thread-safe.
+ * An encrypted index of the file names in all backups of one client. Each request lists the current pieces, and a temporary thread
+ * updates the file while searches read the old version. It is rebuilt after corruption or key rotation. Thread-safe.
  */
 public final class FileNameIndex implements AutoCloseable {
     private static final Logger LOG = LoggerFactory.getLogger(FileNameIndex.class);
@@ -52,7 +51,7 @@ public final class FileNameIndex implements AutoCloseable {
     /** New pieces in one pass over the file. */
     private static final int BATCH = 16;
 
-    /** A thief's piece of a few nodes can stand for paths without end, and its stand-in would index them. */
+    /** A crafted piece of a few nodes can expand to unlimited paths, which the client's stand-in would index. */
     private static final long MAX_PATHS = 100_000_000;
 
     private static final int MAX_WAIT_MILLIS = 60_000;

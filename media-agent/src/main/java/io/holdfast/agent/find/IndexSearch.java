@@ -19,7 +19,7 @@ import java.util.List;
 import java.util.PriorityQueue;
 import java.util.function.Function;
 
-/** One search: reads the index through, and keeps the best paths, as many as the order asks for. */
+/** One search: scans the index and keeps the best matches, up to the requested limit. */
 public final class IndexSearch {
 
     private static final long MAX_HELD_BYTES = 8 << 20;

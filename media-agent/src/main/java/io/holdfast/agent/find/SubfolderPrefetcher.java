@@ -15,8 +15,8 @@ import java.util.Objects;
 import java.util.SequencedMap;
 
 /**
- * Fetches the nodes of a folder's subfolders in one call: a call to the storage costs several times what reading a folder
- * does. It holds sealed frames, {@value #MAX_BYTES} bytes at most. A wrong guess costs a call and nothing else. For one thread.
+ * Fetches the nodes of a folder's subfolders in one call: a call to the storage costs several times what reading a folder does. It
+ * holds sealed frames, {@value #MAX_BYTES} bytes at most. A wrong guess costs a call and nothing else. Not thread-safe.
  */
 final class SubfolderPrefetcher implements FrameSource {
     private static final int MAX_BYTES = 8 << 20;

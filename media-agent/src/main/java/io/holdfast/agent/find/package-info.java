@@ -1,7 +1,7 @@
 /**
- * Finds names in all backups of a client. {@link io.holdfast.agent.find.FileNameIndex} keeps one sealed file with each path once
- * ({@code IndexFile}), brings new pieces into it ({@code IndexMerge}), and answers by reading it through ({@code
- * IndexSearch}). The file is a cache: all of it can be made again from the pieces. See ADR 20.
+ * File name search across a client's backups (ADR 20). {@link io.holdfast.agent.find.FileNameIndex} keeps an encrypted file that
+ * lists each path once ({@code IndexFile}), merges new pieces into it ({@code IndexMerge}), and scans it for each query
+ * ({@code IndexSearch}). The file is a cache and can be rebuilt from the pieces.
  */
 @NullMarked
 package io.holdfast.agent.find;

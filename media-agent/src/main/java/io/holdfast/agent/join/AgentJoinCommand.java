@@ -60,7 +60,7 @@ public final class AgentJoinCommand {
      *
      * @param client its client's name
      * @param config its {@code agent.json}
-     * @param runs how, for people
+     * @param runs how, for display
      * @param problem why the cluster cannot use it yet
      */
     public record Joined(String client, Path config, String runs, Optional<String> problem) {
@@ -73,7 +73,7 @@ public final class AgentJoinCommand {
             return fields;
         }
 
-        /** For people. */
+        /** For display. */
         public String text() {
             return "The agent of client "
                     + client

@@ -1,7 +1,7 @@
 /**
- * How a machine or a person joins a cluster with a one-time {@link io.holdfast.transport.join.JoinToken} (ADR 12). {@link
- * io.holdfast.transport.join.JoinClient} talks to the nodes' doors, for every role; {@link
- * io.holdfast.agent.join.AgentJoinCommand} makes a running agent of the answer. A running agent uses nothing of this.
+ * Enrols an agent with a one-time {@link io.holdfast.transport.join.JoinToken} (ADR 12).
+ * {@link io.holdfast.agent.join.AgentJoinCommand} contacts the nodes through {@link io.holdfast.transport.join.JoinClient}, writes
+ * the agent's folder and starts the agent. A running agent does not use this package.
  */
 @NullMarked
 package io.holdfast.agent.join;

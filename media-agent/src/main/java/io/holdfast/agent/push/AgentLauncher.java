@@ -26,8 +26,8 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Runs the agent that was pushed last, as a child of the one that was installed by hand. So the installation is never
- * written, and one agent that works is always left.
+ * Runs the most recently pushed agent as a child of the manually installed one. The installation is never modified, so a working
+ * agent always remains.
  *
  * <table>
  * <caption>What becomes of a pushed agent</caption>

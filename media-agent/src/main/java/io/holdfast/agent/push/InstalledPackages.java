@@ -32,8 +32,8 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * The installed packages in an agent's folder {@code methods}. Every change is durable when it returns. The {@link AgentLauncher} of an
- * older release reads this folder too, so its form stays. For one thread at a time.
+ * The installed packages in an agent's folder {@code methods}. Every change is durable when it returns. The {@link AgentLauncher}
+ * of an older release reads this folder too, so its form stays. Not thread-safe.
  *
  * <pre>
  * statements/vendor acme   the newest statement about each vendor and method

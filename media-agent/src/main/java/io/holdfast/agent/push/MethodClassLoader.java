@@ -11,8 +11,8 @@ import java.util.Objects;
 import java.util.regex.Pattern;
 
 /**
- * The class loader of the package {@code files}, the one method that runs inside the agent. It looks into the package's jars
- * first. What the method and its agent hand each other comes from the agent.
+ * The class loader of the package {@code files}, the one method that runs inside the agent. It searches the package's jars first,
+ * except for types shared with the agent.
  */
 final class MethodClassLoader extends URLClassLoader {
     /** Packages for earlier agents link against internal classes that have other names now. */

@@ -8,7 +8,7 @@ import java.io.IOException;
 import java.nio.file.Path;
 import java.util.Optional;
 
-/** Makes the method of a package that the {@link PackageReceiver} has checked and installed. */
+/** Creates the method of a package that {@link PackageReceiver} has verified and installed. */
 public final class PackageMethodFactory {
     private PackageMethodFactory() {}
 

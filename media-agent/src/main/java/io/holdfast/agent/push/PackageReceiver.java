@@ -41,9 +41,9 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * The agent's end of the push protocol: says which version of a method it has, and takes packages. It believes no node.
- * It installs a package only if an administrator's newest statement means those very bytes for this client, and a vendor
- * whom an administrator trusts has signed them. Thread-safe.
+ * The agent's side of the push protocol: reports method versions and receives packages. Nodes are not trusted: a package is
+ * installed only if the newest administrator statement assigns exactly those bytes to this client, and a trusted vendor has signed
+ * them. Thread-safe.
  */
 public final class PackageReceiver {
     private static final Logger log = LoggerFactory.getLogger(PackageReceiver.class);

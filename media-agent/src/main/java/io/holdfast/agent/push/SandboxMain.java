@@ -15,9 +15,9 @@ import java.util.List;
 import java.util.stream.LongStream;
 
 /**
- * A program that puts itself into a {@link ProgramSandbox}, and then becomes the sandbox's command. Nothing that it starts can get
- * out again. It needs no privilege and no namespace, so it works under the agent's systemd unit; it needs Landlock (Linux
- * 5.13), and runs nothing without.
+ * A launcher that enters a {@link ProgramSandbox} and then execs the sandboxed command. Child processes cannot escape. Needs no
+ * privileges or namespaces, so it works under the agent's systemd unit. Requires Landlock (Linux 5.13), and runs nothing without
+ * it.
  *
  * <table>
  * <caption>What holds the program</caption>

@@ -5,8 +5,8 @@ import java.io.OutputStream;
 import java.util.List;
 
 /**
- * What the class of a vendor's package implements: the stream contract, in Java. Each job makes one instance, by the public
- * constructor without arguments, in a JVM of its own in the sandbox. What it prints goes to the job's log. An exception fails the job.
+ * The Java form of the stream contract, implemented by a vendor's package. Each job makes one instance, by the public constructor
+ * without arguments, in a JVM of its own in the sandbox. What it prints goes to the job's log. An exception fails the job.
  */
 public interface Streaming {
     /**

@@ -15,9 +15,8 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * A job that runs or has ended, as any number of watchers see it: all of its log, then progress, then
- * the outcome. At most {@value #LINES} log lines are kept; the rest is counted, and is in the agent's
- * own log. Thread-safe.
+ * A running or finished job, whose watchers each receive its log, then progress, then the outcome. At most {@value #LINES} log
+ * lines are kept; the rest is counted, and is in the agent's own log. Thread-safe.
  */
 final class AgentJob {
     private static final Logger log = LoggerFactory.getLogger(AgentJob.class);
@@ -140,7 +139,7 @@ final class AgentJob {
 
     /** Where a watcher sees events. */
     interface Watcher {
-        /** Takes an event; blocks while there is no room; false when nobody listens any more. */
+        /** Takes an event; blocks while there is no space; false when nobody listens any more. */
         boolean event(JobEvent event) throws InterruptedException;
     }
 

@@ -16,8 +16,8 @@ import java.security.GeneralSecurityException;
 import java.util.function.Supplier;
 
 /**
- * The keys that a running agent seals with. They change when its client is moved to another dedup domain; a job that
- * runs then ends with the keys that it began with. Thread-safe.
+ * The encryption keys of a running agent. They change when its client moves to another dedup domain; running jobs keep the keys
+ * they started with. Thread-safe.
  */
 public final class AgentKeyring implements Supplier<ClientKeys> {
     /** Holds the number of the last move, so that a node cannot undo a move by repeating an earlier one. */

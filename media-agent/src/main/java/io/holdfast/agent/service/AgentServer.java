@@ -136,7 +136,7 @@ public final class AgentServer implements AgentMain.Program {
             this.lock = lock;
         }
 
-        /** Who it is. */
+        /** The agent's identity. */
         public PeerIdentity identity() {
             return identity;
         }

@@ -19,9 +19,9 @@ import java.security.cert.CertificateException;
 import java.security.cert.X509Certificate;
 import java.util.Set;
 
-/** Takes renewed certificates, revocations and moves to another dedup domain from nodes; each proves itself. Thread-safe. */
+/** Receives renewed certificates, revocations and dedup domain moves from nodes, and verifies their signatures. Thread-safe. */
 public final class CertificateService extends CertificatesGrpc.CertificatesImplBase {
-    /** Who may call it. */
+    /** The roles that may call this service. */
     public static final Set<String> ROLES = Set.of(PeerIdentity.NODE);
 
     private final TlsMaterial tls;

@@ -21,9 +21,8 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Backups with {@link HookRunner}: one program runs before, one after, one such backup at a time. What runs after a backup runs
- * however that has ended, also when the agent had died in it. Of a backup from a snapshot, they enclose only the taking
- * of the snapshot. Thread-safe.
+ * Runs backups between their hooks ({@link HookRunner}), one at a time. The post-backup hook runs whatever the outcome, even after
+ * an agent crash. For snapshot backups, the hooks enclose only the snapshot's creation. Thread-safe.
  */
 final class HookedBackups {
     private static final Logger log = LoggerFactory.getLogger(HookedBackups.class);

@@ -40,8 +40,8 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Validates a node's order, and binds it to this client's keys and to the {@link Method} and storage that it names. Nothing is done yet.
- * Thread-safe.
+ * Validates a node's order, and binds it to this client's keys and to the {@link Method} and storage that it names. Does not start
+ * the job. Thread-safe.
  */
 final class JobTaskFactory {
     private static final Logger log = LoggerFactory.getLogger(JobTaskFactory.class);

@@ -81,15 +81,15 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * The MediaAgent service: who is here, and jobs on orders of the cluster's nodes. Thread-safe.
+ * The MediaAgent gRPC service: identifies the agent and runs the jobs that nodes order. Thread-safe.
  *
  * <p>A job runs in threads of its own and outlives the stream that ordered it. Its outcome is durable
  * before anybody sees it, and stays until it is acknowledged; ordering the same job again attaches to
  * it, or answers its outcome, also after a restart of the agent. At most {@value #RUNNING_JOBS} jobs
  * run at once, and as many restores of other clients' pieces, which may never end; further ones wait; beyond {@value #OPEN_JOBS} an order is answered UNAVAILABLE.
  *
- * <p>Orders are obeyed only from peers of role {@code node} and in the present epoch; the job then
- * carries the epoch of its order to the storage, which refuses it when it has become stale.
+ * <p>Orders are accepted only from peers of role {@code node} and in the present epoch; the job then carries the epoch of its order
+ * to the storage, which refuses it when it has become stale.
  */
 public final class MediaAgentService extends MediaAgentGrpc.MediaAgentImplBase
         implements AutoCloseable {
@@ -116,12 +116,12 @@ public final class MediaAgentService extends MediaAgentGrpc.MediaAgentImplBase
     private volatile boolean closed;
 
     /**
-     * Who this agent is and what it can do.
+     * The agent's identity and settings.
      *
      * @param identity of its certificate
      * @param listen where it is reached; an order's identifiers must name it. With a host like {@code
      *     0.0.0.0} only the port counts
-     * @param guard highest epoch obeyed
+     * @param guard highest epoch accepted
      * @param alarms told what only an attacker does
      * @param tls the agent's certificate and key, which open grants
      * @param keys what the client's backups are sealed with now

@@ -40,13 +40,13 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * The copies that data owners ask for, each in a new folder; the output of such a restore says {@code copy:test} or {@code
- * copy:files}. A copy never fills its disk, and goes when the next one is made a week later; a test goes with the next test of the
- * same client. Only folders go that this agent has made itself, and noted.
+ * Manages the folders of restores that data owners request (output {@code copy:test} or {@code copy:files}). A copy never fills its
+ * disk, and is deleted when another is created a week or more later; a test is deleted by the client's next test. Only folders that
+ * this agent created and recorded are deleted.
  *
- * <p>A test is read back and compared with its piece, and its databases are loaded. Where its output says {@code program:NAME}, that one of the agent's {@link
- * HookRunner} is told each step in {@code HOLDFAST_STEP}: {@code prepare} before anything is written, {@code start} when all is the
- * same, and {@code remove} before the folder goes. Thread-safe.
+ * <p>A test is read back and compared with its piece, and its databases are loaded. If its output has {@code program:NAME}, the
+ * {@link HookRunner} runs that hook for each step, named in {@code HOLDFAST_STEP}: {@code prepare} before anything is written,
+ * {@code start} after a successful comparison, and {@code remove} before deletion. Thread-safe.
  */
 final class OwnerCopyFolders {
     static final Duration KEPT = Duration.ofDays(7);

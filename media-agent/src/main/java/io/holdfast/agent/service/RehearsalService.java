@@ -53,9 +53,9 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * The Rehearsal service of an agent: sample restores into a folder that is thrown away. Serve it to
- * {@link #ROLES} alone. It has neither the agent's job book nor its epoch, so a rehearsal changes
- * nothing that production reads; it takes one sample at a time. Thread-safe.
+ * The Rehearsal service of an agent: sample restores into a folder that is thrown away. Serve it to {@link #ROLES} alone. It has
+ * neither the agent's job state nor its epoch, so a rehearsal changes nothing that production reads; it takes one sample at a time.
+ * Thread-safe.
  */
 public final class RehearsalService extends RehearsalGrpc.RehearsalImplBase {
     /** Whom to serve this to. */

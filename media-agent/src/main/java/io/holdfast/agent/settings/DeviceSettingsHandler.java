@@ -30,8 +30,7 @@ import java.util.UUID;
 import java.util.function.Supplier;
 
 /**
- * Handles {@code READ:SETTINGS} and {@code WRITE:SETTINGS} on a device, for an authenticated node. For one
- * thread at a time.
+ * Handles {@code READ:SETTINGS} and {@code WRITE:SETTINGS} on a device, for an authenticated node. Not thread-safe.
  *
  * <table>
  * <caption>Whose settings a device takes</caption>
@@ -67,7 +66,7 @@ public final class DeviceSettingsHandler {
         PieceKey open(Grant grant);
     }
 
-    /** Keeps the last order that was obeyed, through a loss of power. */
+    /** Keeps the last order that was accepted, through a loss of power. */
     public interface OrderStore {
         /** Empty before the first one. */
         Optional<Obeyed> last() throws IOException;
@@ -77,7 +76,7 @@ public final class DeviceSettingsHandler {
     }
 
     /**
-     * A group's order that the device has obeyed.
+     * A group's order that the device has accepted.
      *
      * @param changed whether that has changed its settings
      */

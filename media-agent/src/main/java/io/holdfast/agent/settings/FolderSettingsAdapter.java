@@ -37,8 +37,8 @@ import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
 /**
- * The settings in a folder, as {@code /etc/chrony}: files, folders and symlinks, with their nine permission bits and the
- * names of their owners. The folder itself is the setting with the empty name.
+ * Reads and writes the settings in a folder, such as {@code /etc/chrony}: files, folders and symlinks, with their nine permission
+ * bits and the names of their owners. The folder itself is the setting with the empty name.
  *
  * <p>A restore builds the new folder in a closed one beside the old, and then renames both. So a program finds all the old
  * settings or all the new ones, and nobody can swap a path while root writes. The next call finishes what a loss of power

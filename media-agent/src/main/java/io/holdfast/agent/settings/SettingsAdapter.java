@@ -9,7 +9,7 @@ import java.util.List;
  * {@link RemoteException.Unknown} means that trying again may help; any other exception, that it will not.
  */
 public interface SettingsAdapter {
-    /** What kind of device this is. */
+    /** Returns the tag that identifies the kind of device. */
     String tag() throws IOException;
 
     /** The settings, sorted by name; without what is this one device's own. */
@@ -18,7 +18,7 @@ public interface SettingsAdapter {
     /**
      * Replaces the settings, durably. Leaves the tag, and what is this one device's own.
      *
-     * @param settings as some device's {@link #read} has given them, or as a thief has made them up
+     * @param settings untrusted: from some device's {@link #read}, or forged by an attacker
      */
     void write(List<Setting> settings) throws IOException;
 }

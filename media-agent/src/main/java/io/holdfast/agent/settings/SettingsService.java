@@ -42,12 +42,11 @@ import java.util.concurrent.locks.ReentrantLock;
 import java.util.function.Supplier;
 
 /**
- * The Settings service of an agent that stands beside a device. The file {@code settings.json} in the agent's data
- * folder says where the settings are; no order does. It is read at each call. Thread-safe: one call at a time
- * reaches the device.
+ * The Settings service of an agent that manages a device. The file {@code settings.json} in the agent's data folder says where the
+ * settings are; no order does. It is read at each call. Thread-safe: one call at a time reaches the device.
  */
 public final class SettingsService extends SettingsGrpc.SettingsImplBase {
-    /** Who may call it. */
+    /** The roles that may call this service. */
     public static final Set<String> ROLES = Set.of(PeerIdentity.NODE);
 
     private static final int TURN_SECONDS = 10;

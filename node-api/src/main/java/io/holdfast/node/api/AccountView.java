@@ -4,16 +4,16 @@ import java.util.UUID;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A user or an API token, without anything that is sealed.
+ * A user or an API token, without its secrets.
  *
  * @param id immutable identity
  * @param name as in its certificate and in the audit log; that of a token begins with {@code token.}
  * @param rights what its certificate allows, as in {@code restore-operator:group=web}
- * @param way what opens it
- * @param signOn who the person is at the provider of single sign-on
- * @param until when its certificate ends; of an account that waits for a password, when its link does
+ * @param way the authentication method
+ * @param signOn the user's identity at the single sign-on provider
+ * @param until when its certificate expires; for an account without a password yet, when its link expires
  * @param problem why it cannot be used; absent while it can
- * @param by the operator who made it
+ * @param by the operator who created it
  * @param chain its certificate and its issuer's, in PEM
  */
 public record AccountView(
@@ -27,20 +27,20 @@ public record AccountView(
         String by,
         String chain) {
 
-    /** The fewest characters of a password. */
+    /** The minimum password length, in characters. */
     public static final int SHORTEST_PASSWORD = 12;
 
-    /** What opens an account. */
+    /** How an account authenticates. */
     public enum Way {
-        /** A link, once, at which a password is chosen. */
+        /** A single-use link for choosing a password. */
         LINK("link, not used yet"),
         /** A password. */
         PASSWORD("password"),
         /** A password, and a code of the second factor. */
         PASSWORD_AND_CODE("password and second factor"),
-        /** Any node, on the word of the provider. */
+        /** Single sign-on; any node can decrypt the account once the provider confirms the user. */
         SIGN_ON("single sign-on, key with the nodes"),
-        /** A secret that the provider keeps for the person. */
+        /** Single sign-on, with a key that the provider stores for the user. */
         SIGN_ON_WITH_KEY("single sign-on, key with the provider"),
         /** An API token. */
         TOKEN("token");
@@ -51,17 +51,17 @@ public record AccountView(
             this.words = words;
         }
 
-        /** For people. */
+        /** The display text. */
         public String words() {
             return words;
         }
 
-        /** Whether a password is part of it. */
+        /** Whether this method involves a password. */
         public boolean hasPassword() {
             return this == PASSWORD || this == PASSWORD_AND_CODE;
         }
 
-        /** Whether it works only while the provider does. */
+        /** Whether this method depends on the single sign-on provider. */
         public boolean needsProvider() {
             return this == SIGN_ON || this == SIGN_ON_WITH_KEY;
         }

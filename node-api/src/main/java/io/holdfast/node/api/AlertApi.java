@@ -5,19 +5,19 @@ import org.jspecify.annotations.Nullable;
 
 /** The part of {@link NodeApi} for alerts. Alerts themselves are resources. */
 public interface AlertApi {
-    /** Has every node send a test by an alert, for each may be the one that is left to tell. */
+    /** Sends a test alert from every node, since any node may be the last one able to send. */
     @Route(value = "POST /alerts/tests", patience = Route.Patience.LONG)
     List<AlertTried> testAlert(AlertTrial trial);
 
     /**
-     * What is to be tested.
+     * A request to test an alert.
      *
      * @param alert its name
      */
     record AlertTrial(String alert) {}
 
     /**
-     * What became of one node's test.
+     * The result of one node's test.
      *
      * @param alert its name
      * @param node its id

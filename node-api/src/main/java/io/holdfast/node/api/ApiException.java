@@ -4,8 +4,8 @@ import java.util.Locale;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A request that was not answered with a result. The kind says what the caller may conclude; the
- * message says what happened to which thing, and {@link #next()} what to do about it.
+ * A failed API request. The kind tells the caller whether it may have taken effect, the message describes the problem, and
+ * {@link #next()} suggests what to do.
  */
 public final class ApiException extends RuntimeException {
     private static final String FORBIDDEN = "forbidden";
@@ -39,7 +39,7 @@ public final class ApiException extends RuntimeException {
         this(new ErrorView(kind.word(), kind, message, next, epoch, mode), cause);
     }
 
-    /** As it came over the wire. */
+    /** Recreates the exception from an error response. */
     public ApiException(ErrorView view, @Nullable Throwable cause) {
         super(view.message(), cause);
         this.word = view.error();
@@ -49,24 +49,24 @@ public final class ApiException extends RuntimeException {
         this.mode = view.mode();
     }
 
-    /** REFUSED, for the caller's rights do not allow it. */
+    /** Returns a REFUSED error for missing permissions. */
     public static ApiException forbidden(String message, String next) {
         return new ApiException(
                 new ErrorView(FORBIDDEN, Kind.REFUSED, message, next, null, null), null);
     }
 
-    /** REFUSED for now: it is kept, and done when a second person approves it. */
+    /** Returns a REFUSED error for a call that is stored until a second administrator approves it. */
     public static ApiException waiting(String message, String next) {
         return new ApiException(
                 new ErrorView(WAITING, Kind.REFUSED, message, next, null, null), null);
     }
 
-    /** Whether the caller's rights do not allow it. */
+    /** Whether the caller lacks permission. */
     public boolean isForbidden() {
         return FORBIDDEN.equals(word);
     }
 
-    /** Whether it waits for a second person. */
+    /** Whether the call awaits approval. */
     public boolean isWaiting() {
         return WAITING.equals(word);
     }
@@ -76,21 +76,21 @@ public final class ApiException extends RuntimeException {
         return isForbidden() ? 403 : kind.httpStatus();
     }
 
-    /** What the caller may conclude. */
+    /** The kind of error, which tells whether the request may have taken effect. */
     public enum Kind {
-        /** Certainly not done: the mode or a rule forbids it. Fix the request or the mode. */
+        /** Not executed: the mode or a rule forbids it. Fix the request or the mode. */
         REFUSED,
-        /** Certainly not done: the asked node or agent has seen a higher epoch. */
+        /** Not executed: the asked node or agent has seen a higher epoch. */
         STALE_EPOCH,
-        /** Certainly not done: no such client, piece, job or resource. */
+        /** Not executed: no such client, piece, job or resource. */
         NOT_FOUND,
         /** May have been done. Read back, then retry with the same operation id. */
         UNKNOWN,
-        /** Certainly not done, not now: try later. */
+        /** Not executed: temporarily unavailable; retry later. */
         UNAVAILABLE,
-        /** Certainly not done: the request itself is malformed. */
+        /** Not executed: the request itself is malformed. */
         USAGE,
-        /** Done and failed, or broken inside: the message says which. */
+        /** Executed and failed, or an internal error; the message says which. */
         FAILED;
 
         /** The word in JSON: {@code stale-epoch}. */
@@ -111,7 +111,7 @@ public final class ApiException extends RuntimeException {
         }
     }
 
-    /** What the caller may conclude. */
+    /** The kind of error, which tells whether the request may have taken effect. */
     public Kind kind() {
         return kind;
     }
@@ -136,7 +136,7 @@ public final class ApiException extends RuntimeException {
         return String.valueOf(super.getMessage());
     }
 
-    /** As it goes over the wire. */
+    /** Converts this to an error response. */
     public ErrorView view() {
         return new ErrorView(word, kind, getMessage(), next, epoch, mode);
     }

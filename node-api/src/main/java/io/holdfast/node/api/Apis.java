@@ -7,7 +7,7 @@ import java.util.List;
 import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
-/** Makes a {@link NodeApi} of its parts, and puts something around every call of one. */
+/** Composes a {@link NodeApi} from its parts, and wraps its calls with interceptors. */
 public final class Apis {
     private Apis() {}
 
@@ -27,7 +27,7 @@ public final class Apis {
             return method.getAnnotation(Route.class).value();
         }
 
-        /** Makes this call of whoever has the method, and throws what that throws. */
+        /** Invokes this call on an implementation, propagating its exceptions. */
         public Object on(Object part) {
             try {
                 return method.getParameterCount() == 0
@@ -46,7 +46,7 @@ public final class Apis {
         }
     }
 
-    /** Has each call answered by the first part that has its method. Where none has it, the call is NOT_FOUND. */
+    /** Dispatches each call to the first part that implements its method, or fails with NOT_FOUND. */
     public static NodeApi of(Object... parts) {
         List<Object> all = List.of(parts);
         return answering(call ->
@@ -61,7 +61,7 @@ public final class Apis {
                                                 "Ask another node"))));
     }
 
-    /** Has every call answered by one function. */
+    /** Dispatches every call to one function. */
     public static NodeApi answering(Function<Call, Object> answer) {
         return (NodeApi)
                 Proxy.newProxyInstance(

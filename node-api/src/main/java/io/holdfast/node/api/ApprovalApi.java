@@ -5,33 +5,33 @@ import java.util.UUID;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The part of {@link NodeApi} for two-person approval. While they are on, a call that destroys data or protection is refused with
- * {@link ApiException#isWaiting}, and kept. It is carried out when two people of a list have signed for it; who asks is
- * one of them if he is on that list. What changes something here must be signed.
+ * The part of {@link NodeApi} for two-person approval. While it is enabled, a call that destroys data or protection is stored and
+ * refused with {@link ApiException#isWaiting}. It is executed once two listed approvers have signed it; a listed requester counts
+ * as one. Calls that change approvals must be signed.
  */
 public interface ApprovalApi {
-    /** The list and the requests, as the asked node knows them: all for who may approve, else the caller's own. */
+    /** Returns the approvers and requests known to this node: all requests for approvers, otherwise the caller's own. */
     @Route("GET /approvals")
     Approvals approvals();
 
-    /** Signs for a request, and carries it out if that was the last signature it needed. Where that fails, it waits on. */
+    /** Approves a request, and executes it if this was the last approval needed. If execution fails, it stays pending. */
     @Route(value = "POST /approvals/approve", patience = Route.Patience.LONG)
     Saved<Request> approve(Verdict verdict);
 
-    /** Ends a request: one's own, or anybody's for who may approve. */
+    /** Rejects a request: the caller's own, or any if the caller may approve. */
     @Route("POST /approvals/reject")
     Saved<Request> reject(Verdict verdict);
 
-    /** Asks to switch four eyes on or off. Who asks for "on" and who approves it are the first two on the list. */
+    /** Requests enabling or disabling two-person approval. On enabling, requester and approver become the first approvers. */
     @Route("POST /approvals/switch")
     Saved<Request> switchFourEyes(Switch wish);
 
-    /** Asks to be put on the list, with the key that signs this. */
+    /** Requests adding the caller, with the key that signs this call, to the approvers. */
     @Route("POST /approvals/join")
     Saved<Request> joinFourEyes(Join wish);
 
     /**
-     * A yes or a no.
+     * An approval or a rejection.
      *
      * @param request its id
      * @param reason why, for the audit
@@ -39,24 +39,24 @@ public interface ApprovalApi {
     record Verdict(UUID request, @Nullable String reason) {}
 
     /**
-     * Whether four eyes are wanted.
+     * A request to enable or disable two-person approval.
      *
-     * @param reason why, for who approves
+     * @param reason the justification, shown to the approver
      */
     record Switch(boolean on, @Nullable String reason) {}
 
     /**
-     * The wish to be on the list.
+     * A request to become an approver.
      *
-     * @param reason why, for who approves
+     * @param reason the justification, shown to the approver
      */
     record Join(@Nullable String reason) {}
 
     /**
-     * How four eyes stand.
+     * The status of two-person approval.
      *
-     * @param people names of those on the list who are not revoked
-     * @param requests those that wait, then the last that ended; the newest first
+     * @param people names of the approvers who are not revoked
+     * @param requests pending requests, then recently closed ones; newest first
      */
     record Approvals(boolean on, List<String> people, List<Request> requests) {
         /** Copies the lists. */
@@ -65,36 +65,36 @@ public interface ApprovalApi {
             requests = List.copyOf(requests);
         }
 
-        /** Those that wait. */
+        /** The pending requests. */
         public List<Request> waiting() {
             return requests.stream().filter(r -> r.state() == State.WAITING).toList();
         }
     }
 
-    /** Where a request stands. */
+    /** The state of an approval request. */
     enum State {
-        /** For a signature, or two. */
+        /** Awaiting one or two approvals. */
         WAITING,
         /** Approved and carried out. */
         DONE,
-        /** Somebody said no. */
+        /** Rejected or withdrawn. */
         REJECTED,
-        /** Nobody decided in time, or who asked was revoked. */
+        /** Timed out, or the requester was revoked. */
         LAPSED
     }
 
     /**
-     * A request.
+     * An approval request.
      *
-     * @param what is asked for; goes on after "asks to"
-     * @param harm what it would cost, a sentence each
-     * @param details all that it would change, a line each; forgotten when it has ended
-     * @param by who asks
-     * @param reason in his words; may be empty
+     * @param what the requested action, phrased to follow "asks to"
+     * @param harm its risks, a sentence each
+     * @param details all that it would change, a line each; cleared once it is closed
+     * @param by the requester
+     * @param reason the requester's justification; may be empty
      * @param until when it lapses
      * @param signed names of those whose signature counts so far
      * @param outcome who ended it and why, in a sentence; empty while it waits
-     * @param hindrance why the caller cannot approve it; absent when he can
+     * @param hindrance why the caller cannot approve it; absent otherwise
      */
     record Request(
             UUID id,

@@ -3,15 +3,15 @@ package io.holdfast.node.api;
 import io.holdfast.standard.Deed;
 
 /**
- * Where a node notes what is no call of {@link NodeApi}, such as a log-in; calls are noted without it. Works while nobody
- * leads, sums floods of refusals, and never throws. Thread-safe.
+ * Records audit events other than {@link NodeApi} calls, which are audited automatically; for example, sign-ins. Works without a
+ * leader, aggregates floods of refusals, and never throws. Thread-safe.
  */
 @FunctionalInterface
 public interface Audit {
-    /** Notes a deed that came from there. */
+    /** Records an audit event with the given origin. */
     void note(Deed deed, Origin origin);
 
-    /** Notes a deed of the current request. */
+    /** Records an audit event for the current request. */
     default void note(Deed deed) {
         note(deed, Origin.current());
     }

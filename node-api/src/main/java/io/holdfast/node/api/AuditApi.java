@@ -3,33 +3,33 @@ package io.holdfast.node.api;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
-/** The part of {@link NodeApi} for the audit log. Each node answers from its own copy, also while nobody leads. */
+/** The part of {@link NodeApi} for the audit log. Each node serves its own copy, even without a leader. */
 public interface AuditApi {
-    /** Entries of the audit log, newest first. One call looks at 10,000 at most, and says where to go on. */
+    /** Lists audit log entries, newest first. One call scans at most 10,000 and returns where to continue. */
     @Route("GET /audit?who&text&result&since&before&limit")
     AuditPage audit(AuditFilter filter);
 
-    /** The lines of one part of the log, as they are hashed. UNAVAILABLE when this node has no proved copy of it. */
+    /** The lines of one part of the log, as they are hashed. UNAVAILABLE when this node has no verified copy of it. */
     @Route("GET /audit/parts/{part}")
     List<String> auditPart(long part);
 
-    /** Has every node read all of its copy, and compare it with the record. What is damaged is mended afterwards. */
+    /** Has every node verify its whole copy against the cluster state. Damage is repaired afterwards. */
     @Route(value = "GET /audit/proofs", patience = Route.Patience.MOVE)
     List<AuditProof> verifyAudit();
 
-    /** For nodes alone, at the leader: enters what the asking node has noted, each deed once. Returns the log's size. */
+    /** For nodes only, served by the leader: appends the calling node's events, each once. Returns the log's size. */
     @Route("POST /audit/deeds")
     AuditSize enterDeeds(NotedDeeds deeds);
 
     /**
-     * Which entries.
+     * A filter for audit log entries.
      *
      * @param who exactly this person; absent: all
      * @param text somewhere in who, action, subject, detail or address, in any case; absent: all
      * @param result a word of {@link Deed.Result}; absent: all
      * @param since done then or later, epoch microseconds; absent: ever
      * @param before with a lower number than this; absent: from the newest on
-     * @param limit so many; {@value #MOST} at most
+     * @param limit maximum number of entries, up to {@value #MOST}
      */
     record AuditFilter(
             @Nullable String who,
@@ -38,26 +38,26 @@ public interface AuditApi {
             @Nullable Long since,
             @Nullable Long before,
             int limit) {
-        /** Entries in one answer. */
+        /** The maximum number of entries in one response. */
         public static final int MOST = 1_000;
 
-        /** The newest so many. */
+        /** Selects the given number of newest entries. */
         public static AuditFilter newest(int limit) {
             return new AuditFilter(null, null, null, null, null, limit);
         }
     }
 
     /**
-     * Some entries.
+     * One page of the audit log.
      *
      * @param node that answers
      * @param size of the whole log: the number of its newest entry
      * @param head hash of that entry
-     * @param entries newest first; each is proved by the record
-     * @param next the {@code before} with which to go on; absent at the end
-     * @param waiting how many deeds this node has noted that have not entered yet
+     * @param entries newest first; each is verified against the cluster state
+     * @param next the {@code before} for the next page; absent at the end
+     * @param waiting number of this node's events that are not yet in the log
      * @param noted the newest of these that fit the filter; on the first page only
-     * @param problems what is left out or held up, in sentences
+     * @param problems what is omitted or delayed, in sentences
      */
     record AuditPage(
             String node,
@@ -70,29 +70,29 @@ public interface AuditApi {
             List<String> problems) {}
 
     /**
-     * What one node has found in its copy.
+     * The result of verifying one node's copy of the audit log.
      *
      * @param node its id
-     * @param answered whether it has; if not, nothing is known of its copy
-     * @param size how many entries its record proves
+     * @param answered whether it responded; if not, nothing is known of its copy
+     * @param size how many entries its cluster state covers
      * @param head hash of the newest
-     * @param problems what is wrong, or why it has not answered; empty when the copy is whole
+     * @param problems what is wrong, or why it has not answered; empty when the copy is intact
      */
     record AuditProof(
             String node, boolean answered, long size, String head, List<String> problems) {}
 
     /**
-     * What a node hands in.
+     * The audit events that a node submits.
      *
-     * @param lines each a noted deed
+     * @param lines one serialized event each
      * @param carried whether they are of a chain that a failover left behind, and so may be another node's
      */
     record NotedDeeds(List<String> lines, boolean carried) {}
 
     /**
-     * How long the log is.
+     * The size of the audit log.
      *
-     * @param entries so many
+     * @param entries number of entries
      */
     record AuditSize(long entries) {}
 }

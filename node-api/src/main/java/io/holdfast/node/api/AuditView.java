@@ -10,18 +10,18 @@ import java.util.stream.Stream;
 /**
  * An entry of the audit log.
  *
- * @param number its place in the chain; 0 while it waits to enter
+ * @param number its position in the hash chain; 0 while it is pending
  * @param time when it began, by the clock of the node
- * @param who as a certificate or a log-in has proved
+ * @param who the identity authenticated by certificate or sign-in
  * @param action as in {@code change client}
- * @param subject the thing's name, or empty
+ * @param subject the name of the affected object, or empty
  * @param result done, waits, refused, failed or unknown
  * @param detail what was changed, the reason given, or why it was refused
- * @param times how often: refusals of a flood are summed
+ * @param times number of occurrences; floods of refusals are aggregated
  * @param from the address that the node saw, or empty
- * @param said the addresses before that one, as it was told; or empty
- * @param node that has noted it; empty for what the record says of itself
- * @param carriedBy the node that brought it from a chain which a failover left behind, or empty
+ * @param said earlier addresses, as reported by the sender; or empty
+ * @param node the node that recorded it; empty for events of the cluster state itself
+ * @param carriedBy the node that recovered it from a chain abandoned by a failover, or empty
  */
 public record AuditView(
         long number,
@@ -37,7 +37,7 @@ public record AuditView(
         String node,
         String carriedBy) {
 
-    /** Of a deed at this place. */
+    /** Creates the view of an event at the given position. */
     public static AuditView of(long number, NotedDeed noted, String carriedBy) {
         Deed deed = noted.deed();
         return new AuditView(
@@ -55,12 +55,12 @@ public record AuditView(
                 carriedBy);
     }
 
-    /** From where, for people: {@code 192.0.2.7 (said by 10.0.0.1)}. */
+    /** The origin, for display: {@code 192.0.2.7 (said by 10.0.0.1)}. */
     public String where() {
         return said.isEmpty() ? from : said.replace(" ", " via ") + " (reported by " + from + ")";
     }
 
-    /** The detail, with what else is to be said of this entry. */
+    /** The detail, with any further remarks on this entry. */
     public String remarks() {
         return Stream.of(
                         times > 1 ? times + " times" : "",

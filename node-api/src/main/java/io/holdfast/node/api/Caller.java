@@ -6,16 +6,16 @@ import java.util.UUID;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Who asks, for audit and for stopping a request that goes in circles. Bound for the duration of a
- * call by the REST layer; unbound when the node asks itself (the scheduler).
+ * The caller of a request, for auditing and for detecting forwarding loops. Bound by the REST layer for the duration of a call;
+ * unbound for internal calls, such as the scheduler's.
  *
  * @param role {@code operator} or {@code node}: of the certificate that the caller has proved to own
  * @param id the operator's or the node's name
- * @param forwardedBy the node that sent the request on, so it must not be sent on again; else absent
+ * @param forwardedBy the node that forwarded the request, which must not be forwarded again; otherwise absent
  * @param signed what the operator has signed; absent where an operator asked without a signature, or a
  *     node on its own behalf
  * @param rights what an operator's certificate allows; a node has none
- * @param from the address that the request came from, of a node where that sent it on; absent where it is not known
+ * @param from the request's source address, which is a node's if it was forwarded; absent if unknown
  */
 public record Caller(
         String role,
@@ -27,23 +27,23 @@ public record Caller(
     /** Bound while {@link NodeApi} is called on behalf of a peer. */
     public static final ScopedValue<Caller> CURRENT = ScopedValue.newInstance();
 
-    /** A request with its operator's signature. What it holds is the business of the REST layer. */
+    /** An operator-signed request, opaque outside the REST layer. */
     public interface Signed {
-        /** Of version 7, and the operator's own for this wish: it is carried out once. */
+        /** The UUIDv7 idempotency key that the operator chose for this request. */
         UUID operation();
     }
 
-    /** Somebody who has signed nothing, and has no rights. */
+    /** A caller without a signature or permissions. */
     public Caller(String role, String id, @Nullable String forwardedBy) {
         this(role, id, forwardedBy, null, Rights.NONE, null);
     }
 
-    /** An operator who asks this node itself, and has signed nothing. */
+    /** An operator who calls this node directly, without a signature. */
     public static Caller operator(String id, Rights rights, @Nullable String from) {
         return new Caller("operator", id, null, null, rights, from);
     }
 
-    /** The same, with a request that he has signed. */
+    /** Returns a copy with the caller's signed request. */
     public Caller with(Signed request) {
         return new Caller(role, id, forwardedBy, request, rights, from);
     }
@@ -58,7 +58,7 @@ public record Caller(
         return current().map(Caller::signed).map(Signed::operation);
     }
 
-    /** Whether a node asks for itself. */
+    /** Whether the caller is a node acting on its own behalf. */
     public boolean isNode() {
         return role.equals("node");
     }

@@ -3,17 +3,17 @@ package io.holdfast.node.api;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
-/** All catalogs as one: a part of {@link NodeApi}. */
+/** The part of {@link NodeApi} for queries across all catalogs. */
 public interface CatalogApi {
-    /** Data pieces of all catalogs, newest first, and which catalogs are silent. Fails only when none of either site answers. */
+    /** Lists the backups in all catalogs, newest first, and the unreachable catalogs. Fails only if none responds at either site. */
     @Route("GET /catalogs/pieces?client&limit&until")
     PieceList listPieces(Requests.PieceFilter filter);
 
     /**
-     * What is known of the data pieces.
+     * A list of backups from all catalogs.
      *
-     * @param pieces those of a silent catalog as far as the other site's catalog or the record has them
-     * @param silent empty when the list is whole
+     * @param pieces for an unreachable catalog, those known to the other site's catalog or the cluster state
+     * @param silent the unreachable catalogs; empty when the list is complete
      */
     record PieceList(List<PieceView> pieces, List<Silent> silent) {
         /** Copies the lists. */
@@ -27,7 +27,7 @@ public interface CatalogApi {
      * A catalog that did not answer.
      *
      * @param endpoint where it was asked
-     * @param standIn the site whose catalog has answered in its place; absent when only the record's newest backups are known
+     * @param standIn the site whose catalog has answered in its place; absent when only the cluster state's newest backups are known
      * @param message all of that, and why, in a sentence
      */
     record Silent(String catalog, String endpoint, @Nullable String standIn, String message) {}

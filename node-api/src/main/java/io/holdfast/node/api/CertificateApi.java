@@ -11,8 +11,8 @@ public interface CertificateApi {
     List<CertificateView> certificates();
 
     /**
-     * Certifies the key that the record has for a client's agent. Changes nothing; refused when there is no
-     * such client or key, or it was revoked.
+     * Certifies the key that the cluster state has for a client's agent. Changes nothing; refused when there is no such client or
+     * key, or it was revoked.
      *
      * @return PEM: its certificate, then its issuers'
      */
@@ -20,15 +20,15 @@ public interface CertificateApi {
     String certifyAgent(AgentToCertify agent);
 
     /**
-     * Gives nodes renewed certificates for the keys that they have; each is told its own by the node that
-     * is asked. What is no renewed certificate of theirs is refused.
+     * Distributes renewed certificates to the nodes, for their existing keys. Anything that is not a renewal of a node's
+     * certificate is refused.
      *
      * @return who has renewed one
      */
     @Route("POST /certificates/renewals")
     List<String> renewCertificates(Renewals renewals);
 
-    /** Revokes certificates, at both sites and for ever. No ack policy stands in its way. */
+    /** Revokes certificates permanently, at both sites. Not subject to the ack policy. */
     @Route("POST /revocations")
     Saved<ResourceView> revoke(Revoke request);
 
@@ -57,7 +57,7 @@ public interface CertificateApi {
      *
      * @param signed the operator's signed line
      * @param who the operator
-     * @param reason why, for people
+     * @param reason why, for display
      */
     record Revoke(String signed, @Nullable String who, @Nullable String reason) {}
 }

@@ -6,17 +6,17 @@ import java.util.UUID;
 import org.jspecify.annotations.Nullable;
 
 /**
- * How the backups of a client stand.
+ * The backup status of a client.
  *
  * @param id of its resource
  * @param name of its resource
- * @param lastBackup when the newest good one began; absent: there never was one
+ * @param lastBackup when the newest good backup began; absent: there never was one
  * @param nextBackup when its schedule starts the next one; absent: none will be started
  * @param idle why its schedule starts none while this site is active; absent when it does
- * @param rpo how it stands to the RPO of its policy; absent without one
- * @param rto how it stands to the RTO of its policy; absent without one
- * @param quota how it stands to its quota; absent without one
- * @param facts what a list shows of its resource; absent from an older node
+ * @param rpo its compliance with the RPO of its policy; absent without one
+ * @param rto its compliance with the RTO of its policy; absent without one
+ * @param quota its compliance with its quota; absent without one
+ * @param facts a summary of its resource, for lists; absent from an older node
  */
 public record ClientView(
         UUID id,
@@ -42,21 +42,21 @@ public record ClientView(
     }
 
     /**
-     * It may send no more within 30 days.
+     * A client's upload quota for 30 days.
      *
      * @param bytes that it may send
      * @param sent by its backups that have ended
      * @param since from when that is counted
      */
     public record Quota(long bytes, long sent, Moment since) {
-        /** For people: {@code 120 GB of 500 GB}. */
+        /** For display: {@code 120 GB of 500 GB}. */
         public String words() {
             return Sizes.of(sent) + " of " + Sizes.of(bytes);
         }
     }
 
     /**
-     * A tenth of its resource, which has its keys, too.
+     * A summary of a client's resource, without its keys; about a tenth of the size.
      *
      * @param sources with commas between them; {@code retired} for a client that is backed up no more
      * @param drAddress absent when it has none
@@ -84,19 +84,19 @@ public record ClientView(
     }
 
     /**
-     * No more may be lost than what changed within the target.
+     * Compliance with the recovery point objective.
      *
      * @param target as people write it: {@code 3h}
-     * @param seconds what changed in so long would be lost now
+     * @param seconds the period whose changes would be lost now
      * @param held whether that is no more than the target
      * @param takes seconds that its backups took lately; 0 when none is known
-     * @param problem why the target cannot be held; absent when it can
+     * @param problem why the target cannot be met; absent when it can
      */
     public record Rpo(
             String target, double seconds, boolean held, double takes, @Nullable String problem) {}
 
     /**
-     * It must be restored within the target.
+     * Compliance with the recovery time objective.
      *
      * @param target as people write it: {@code 1h}
      * @param seconds that a restore of the newest good backup would take, as a restore has measured it; absent: none has

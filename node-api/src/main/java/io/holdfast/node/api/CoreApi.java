@@ -1,6 +1,6 @@
 package io.holdfast.node.api;
 
-/** The cluster, its record, its jobs and its data: the first part of {@link NodeApi}. */
+/** The core of {@link NodeApi}: status, configuration, jobs and data. */
 public interface CoreApi
         extends ResourceApi,
                 LifetimeApi,
@@ -10,15 +10,15 @@ public interface CoreApi
                 PieceApi,
                 SiteApi,
                 StorageApi {
-    /** The cluster as this node sees it. */
+    /** Returns the cluster's status as this node sees it. */
     @Route("GET /status")
     StatusView status();
 
-    /** Whether this node is well; cheap, and answers in every mode. */
+    /** Returns this node's health. Cheap, and available in every mode. */
     @Route(value = "GET /health", patience = Route.Patience.QUICK)
     HealthView health();
 
-    /** What monitoring wants to know of this node. Answered here, from what it knows; cheap. */
+    /** Returns this node's metrics, from local data only. Cheap. */
     @Route("GET /metrics")
     MetricsView metrics();
 }

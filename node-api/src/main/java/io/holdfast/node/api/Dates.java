@@ -6,7 +6,7 @@ import java.time.ZoneId;
 import java.time.format.DateTimeFormatter;
 import java.util.Locale;
 
-/** The languages in which a data owner can have dates, on pages and in messages. */
+/** The supported locales for dates on data owners' pages and in their messages. */
 public enum Dates {
     /** 3 Dec 2026, 22:00. */
     ENGLISH("English", "en", "d MMM uuuu", ", HH:mm"),
@@ -35,17 +35,17 @@ public enum Dates {
         this.time = DateTimeFormatter.ofPattern(day + clock, Locale.of(language));
     }
 
-    /** What those call it who speak it. */
+    /** The language's name in that language. */
     public String title() {
         return title;
     }
 
-    /** A day. */
+    /** Formats a date. */
     public String day(LocalDate date) {
         return day.format(date);
     }
 
-    /** Day and time of a moment. */
+    /** Formats a date and time. */
     public String time(Moment at, ZoneId zone) {
         return time.format(Instant.ofEpochMilli(at.micros() / 1000).atZone(zone));
     }

@@ -1,15 +1,15 @@
 package io.holdfast.node.api;
 
 /**
- * The part of {@link NodeApi} for the DR status that a node knows without asking others. Neither call asks another
- * process or wakes a resting node.
+ * The part of {@link NodeApi} for the DR status that a node knows without asking others. Its calls contact no other process and do
+ * not wake an idle node.
  */
 public interface DisasterApi {
-    /** Which site acts, and how the other one stands. Names no client. */
+    /** Returns the active site and the status of the other one. Names no client. */
     @Route(value = "GET /sites/standing", patience = Route.Patience.QUICK)
     StandingView standing();
 
-    /** What the record says of a move to the site that is not active. Grows with the number of clients. */
+    /** Returns the expected effect of a failover. The cost grows with the number of clients. */
     @Route("GET /sites/outlook")
     OutlookView outlook();
 }

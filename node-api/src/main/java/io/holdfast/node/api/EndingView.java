@@ -6,8 +6,8 @@ import java.util.UUID;
  * A pending expiry or release of a hold, which can be undone until it is due.
  *
  * @param id of a data piece or a legal hold
- * @param what it is, in words
- * @param since when somebody ended it
+ * @param what a description of it
+ * @param since when it was requested
  * @param due when it takes effect
  * @param who the operator
  * @param reason in the operator's words

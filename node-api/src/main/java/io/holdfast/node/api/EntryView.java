@@ -66,7 +66,7 @@ public record EntryView(
         this(path, type, mode, uid, gid, mtimeMicros, size, linkTarget, 0);
     }
 
-    /** What stands at the end of a list that is not whole. */
+    /** The marker entry that ends a truncated list. */
     public static EntryView more(int listed) {
         String text =
                 "Only the first "
@@ -76,7 +76,7 @@ public record EntryView(
         return new EntryView(text, "more", 0, 0, 0, 0, 0, null);
     }
 
-    /** What stands at the end of a list that has not looked into some folders. */
+    /** The marker entry that ends a list in which some folders were not entered. */
     public static EntryView closed(long folders) {
         String text =
                 (folders == 1 ? "1 folder is" : folders + " folders are")
@@ -85,7 +85,7 @@ public record EntryView(
         return new EntryView(text, "more", 0, 0, 0, 0, 0, null);
     }
 
-    /** Whether it says that entries are left out. */
+    /** Whether this is a marker for omitted entries. */
     public boolean tellsOfMore() {
         return type.equals("more");
     }

@@ -3,7 +3,7 @@ package io.holdfast.node.api;
 import org.jspecify.annotations.Nullable;
 
 /**
- * An answer that is not a result.
+ * An error response.
  *
  * @param error the kind as a stable word for scripts: {@code refused}, {@code stale-epoch}, ...
  * @param kind what the caller may conclude

@@ -7,7 +7,7 @@ import java.util.UUID;
  *
  * @param piece its identity
  * @param expired when it has expired, or is to
- * @param canBeTakenBack whether it can be taken back until then
+ * @param canBeTakenBack whether it can be undone until then
  * @param who the operator, or {@code retention}
  * @param reason why
  */

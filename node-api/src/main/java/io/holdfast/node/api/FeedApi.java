@@ -4,23 +4,23 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What a portal is told while nobody is signed in, to keep statistics: the jobs that have ended, of clients that have an owner. All
- * of it is numbers. An id says nothing to who has no session; {@link OwnerApi.Owned#ledger} tells an owner which ones are theirs.
+ * The feed of finished jobs of owned clients, from which a portal builds statistics without a user session. It contains only
+ * numbers and opaque ids; {@link OwnerApi.Owned#ledger} tells an owner which ids are theirs.
  */
 public interface FeedApi {
-    /** The systems whose jobs are told. */
+    /** Returns the systems whose jobs are in the feed. */
     @Route("GET /portal/feed/systems")
     Roster roster();
 
-    /** The next jobs. One may come again, also with a later outcome. */
+    /** Returns the next jobs. A job may be repeated, possibly with a newer outcome. */
     @Route("GET /portal/feed/runs?cursor&system")
     Page runs(Ask ask);
 
-    /** How a job has ended. What may be learnt of it later stands further down. */
+    /** The outcome of a job. A later constant may supersede an earlier one. */
     enum Outcome {
         /** A backup was due, and never began. */
         MISSED,
-        /** Somebody has stopped a backup, or the loss of a site has. */
+        /** A backup was stopped by a user or by the loss of a site. */
         CANCELLED,
         /** A backup has failed, or lacks a source. */
         FAILED,
@@ -55,7 +55,7 @@ public interface FeedApi {
     record Roster(String digest, List<Followed> systems) {}
 
     /**
-     * Where to go on.
+     * A request for the next page.
      *
      * @param cursor of the page before; empty for the very beginning. It is good at every node, in every epoch
      * @param system only this one's jobs, with cursors of their own; absent for all
@@ -83,7 +83,7 @@ public interface FeedApi {
             long storedBytes) {}
 
     /**
-     * Some jobs.
+     * One page of jobs.
      *
      * @param runs may be none, also where there are more
      * @param cursor to ask with next

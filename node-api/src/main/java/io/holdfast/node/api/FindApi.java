@@ -2,24 +2,24 @@ package io.holdfast.node.api;
 
 import org.jspecify.annotations.Nullable;
 
-/** Finding files in backups: a part of {@link NodeApi}. */
+/** The part of {@link NodeApi} for finding files in backups. */
 public interface FindApi {
     /**
-     * Asks the agents of the clients that the caller may restore; servers know no names. Each of them learns the pattern. An
-     * agent that does not answer is part of the answer, not an exception.
+     * Searches through the agents of the clients that the caller may restore, since servers cannot read file names. Each agent sees
+     * the pattern. Unreachable agents are reported in the result.
      */
     @Route(value = "GET /files?pattern&exact&client&at&limit&scope", patience = Route.Patience.LONG)
     FoundView find(Search search);
 
     /**
-     * What to look for.
+     * A file search.
      *
      * @param pattern a part of a name; with {@code *} or {@code ?} a whole name; with a slash, of a path
      * @param exact whether the pattern is one absolute path instead, as answers spell it
      * @param client name or id; absent: all
      * @param at only in the last backup until then, epoch microseconds; absent: in all
      * @param limit paths in the answer, 1 to 500
-     * @param scope roles with their scopes: only clients that these may restore are asked; absent: all. The gate sets it for a
+     * @param scope roles with their scopes: only clients that these may restore are asked; absent: all. The server sets it for a
      *     caller who has a scope, so that it holds at the leader, too
      */
     record Search(

@@ -3,15 +3,15 @@ package io.holdfast.node.api;
 import java.util.List;
 
 /**
- * What some changes of the resource DB would do.
+ * The predicted impact of configuration changes.
  *
- * @param refused those that the record would not take; when there is one, none is made
+ * @param refused changes that would be rejected; if there is one, none is applied
  * @param ending data that its policy would no longer keep a week from now, and keeps today
  * @param stopped names of clients that would no longer be backed up by schedule
- * @param unreachable endpoints in use that could no longer be dialled while DR is active
+ * @param unreachable endpoints in use that could no longer be reached while DR is active
  * @param dropped folders that would be in no backup any more, each with its client, as in {@code /srv of client db1}
- * @param locked policies that would lock what is made under them: nobody can take that back
- * @param weaker what would be protected less from then on, and can be set back without a loss; a sentence each
+ * @param locked policies that would irreversibly lock the backups created under them
+ * @param weaker reductions in protection that can be reverted without loss; one sentence each
  */
 public record ForecastView(
         List<Refusal> refused,
@@ -21,7 +21,7 @@ public record ForecastView(
         List<String> dropped,
         List<String> locked,
         List<String> weaker) {
-    /** Changes that cost nothing. */
+    /** The forecast for harmless changes. */
     public static final ForecastView NOTHING =
             new ForecastView(
                     List.of(), List.of(), List.of(), List.of(), List.of(), List.of(), List.of());

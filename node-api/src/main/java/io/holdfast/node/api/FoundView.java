@@ -6,13 +6,13 @@ import java.util.UUID;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What a search has found, and where it could not look.
+ * The results of a file search, and what could not be searched.
  *
- * @param hits those called just as the pattern first, then the last modified
- * @param paths how many fit, also beyond the limit
- * @param clients in how many clients it has looked
- * @param pieces in how many backups of them
- * @param gaps empty when every backup that was meant has been searched
+ * @param hits exact name matches first, then the most recently modified
+ * @param paths total number of matches, including those beyond the limit
+ * @param clients number of clients searched
+ * @param pieces number of backups searched
+ * @param gaps empty when all selected backups were searched
  */
 public record FoundView(List<Hit> hits, long paths, int clients, int pieces, List<Gap> gaps) {
     /** Copies the lists. */
@@ -42,7 +42,7 @@ public record FoundView(List<Hit> hits, long paths, int clients, int pieces, Lis
     }
 
     /**
-     * What a path was in some backups.
+     * One version of a path, shared by one or more backups.
      *
      * @param size bytes of a file
      * @param piece the newest backup that has it
@@ -72,7 +72,7 @@ public record FoundView(List<Hit> hits, long paths, int clients, int pieces, Lis
         LEFT_OUT
     }
 
-    /** Where it has looked, for people: {@code 12 backups of 1 client}. */
+    /** Where it has looked, for display: {@code 12 backups of 1 client}. */
     public String searched() {
         return String.format(
                 Locale.ROOT,

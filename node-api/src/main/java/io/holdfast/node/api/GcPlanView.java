@@ -5,7 +5,7 @@ import java.util.UUID;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Why every byte of every store stays or goes.
+ * Explains why each byte of each store is kept or deleted.
  *
  * @param stores every store of every site
  */
@@ -18,7 +18,7 @@ public record GcPlanView(List<Store> stores) {
     /**
      * A store.
      *
-     * @param site where it stands
+     * @param site the store's site
      * @param storage its logical address
      * @param problem why it could not be asked; empty when it was
      * @param frames that it has
@@ -44,7 +44,7 @@ public record GcPlanView(List<Store> stores) {
     }
 
     /**
-     * What a bucket is asked for, about.
+     * The estimated bucket requests and traffic.
      *
      * @param requests of all kinds
      * @param bytesRead from the bucket: what stays of an object is written into a smaller one
@@ -54,9 +54,9 @@ public record GcPlanView(List<Store> stores) {
     public record Cost(long requests, long bytesRead, long bytesWritten, long bytesFreed) {}
 
     /**
-     * Bytes with the same fate.
+     * Bytes with the same garbage collection outcome.
      *
-     * @param outcome STAYS, WAITS (unneeded, but for something), GOES (with the next sweep) or DELETED
+     * @param outcome STAYS, WAITS (unneeded, but blocked), GOES (with the next sweep) or DELETED
      * @param reason why
      * @param frames how many they are; 0 for what the store holds beside frames
      * @param bytes of them

@@ -8,7 +8,7 @@ import org.jspecify.annotations.Nullable;
  * The status of garbage collection.
  *
  * @param stores every store of every site
- * @param runs what was ordered lately, oldest first
+ * @param runs recent runs, oldest first
  * @param expired pieces that have expired at both sites and may still be at one
  * @param held legal holds
  * @param abandoned the site that was declared lost; absent when none
@@ -33,7 +33,7 @@ public record GcView(
     /**
      * A store.
      *
-     * @param site where it stands
+     * @param site the store's site
      * @param storage its logical address
      * @param endpoint where it is dialled
      * @param reachable whether its collector answers; the rest means nothing when not
@@ -61,7 +61,7 @@ public record GcView(
     }
 
     /**
-     * A mark that found something which is still there.
+     * A mark phase whose unreferenced frames have not been deleted yet.
      *
      * @param number of the mark
      * @param epoch in which it was ordered
@@ -81,7 +81,7 @@ public record GcView(
             long bytes) {}
 
     /**
-     * What was ordered of a store.
+     * A mark or sweep that was ordered on a store.
      *
      * @param id its own
      * @param site whose store

@@ -2,18 +2,18 @@ package io.holdfast.node.api;
 
 import java.util.function.Supplier;
 
-/** A read that an open page makes again and again. It brings a node no work, so it does not end its rest. */
+/** Marks a read that open pages poll. It creates no work, so it does not wake an idle node. */
 public final class Glance {
     private static final ScopedValue<Boolean> NOW = ScopedValue.newInstance();
 
     private Glance() {}
 
-    /** Makes such a read. */
+    /** Runs a read as a poll. */
     public static <T> T at(Supplier<T> read) {
         return ScopedValue.where(NOW, true).call(read::get);
     }
 
-    /** Whether this thread makes one, or reads for another node, which may do so for a page of its own. */
+    /** Whether this thread runs a poll, or reads for another node, which may be polling. */
     public static boolean isCurrent() {
         return NOW.isBound() || Caller.current().filter(Caller::isNode).isPresent();
     }

@@ -13,32 +13,32 @@ import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Restores the settings of reference devices to a whole group, as one job: a part of {@link NodeApi}. The job stands in
- * the record, so the next leader goes on with it, also at the other site.
+ * The part of {@link NodeApi} that restores reference devices' settings to a whole group as one job. The job is in the cluster
+ * state, so the next leader resumes it, at either site.
  */
 public interface GroupRestoreApi {
-    /** Writes the job into the record, PREPARED. No device is asked yet. Repeating it with the same id is harmless. */
+    /** Stores the job as PREPARED, without contacting any device. Idempotent by id. */
     @Route(value = "POST /group-restores", patience = Route.Patience.LONG)
     Saved<GroupRestore> prepareGroupRestore(GroupPlan plan);
 
-    /** Starts what the caller has prepared. Where four eyes are on, all but a dry run waits for a second person. */
+    /** Starts a job that the caller has prepared. Except for a dry run, it is subject to two-person approval. */
     @Route("POST /group-restores/start")
     Saved<GroupRestore> startGroupRestore(GroupStart start);
 
-    /** Asks no more devices. Those that have the new settings keep them. */
+    /** Cancels a group restore. Devices that already have the new settings keep them. */
     @Route("POST /group-restores/{id}/cancel")
     Saved<GroupRestore> cancelGroupRestore(UUID id);
 
-    /** Those that the record has, newest first, without their devices. */
+    /** Lists group restores, newest first, without their devices. */
     @Route("GET /group-restores")
     List<GroupRestore> groupRestores();
 
-    /** One, with the result of each device. */
+    /** Returns one group restore, with each device's result. */
     @Route("GET /group-restores/{id}")
     GroupRestore groupRestore(UUID id);
 
     /**
-     * What is to be done.
+     * The plan of a group restore.
      *
      * @param id of the job, UUIDv7
      * @param referenceGroup name of the group whose backups are restored
@@ -96,26 +96,26 @@ public interface GroupRestoreApi {
     record ReferenceBackup(
             UUID piece, String client, String tag, Moment backupTime, boolean revoked) {}
 
-    /** How far a group restore has come. */
+    /** The state of a group restore. */
     enum GroupState {
         /** Not started yet; perhaps it waits for a second person. */
         PREPARED,
         RUNNING,
-        /** Calls that are under way are waited for. */
+        /** Waiting for running calls to end. */
         CANCELLING,
         /** Every device has its settings; in a dry run, would get them. */
         COMPLETE,
-        /** Ended, and some device has not. */
+        /** Ended without restoring every device. */
         INCOMPLETE,
         CANCELLED;
 
-        /** Whether nothing more happens. */
+        /** Whether this state is final. */
         public boolean hasEnded() {
             return this == COMPLETE || this == INCOMPLETE || this == CANCELLED;
         }
     }
 
-    /** What has become of one device. */
+    /** The result for one device. */
     enum DeviceResult {
         /** It has taken the settings. */
         RESTORED,
@@ -125,7 +125,7 @@ public interface GroupRestoreApi {
         WOULD_RESTORE,
         /** No rule fits its tag; it was sent nothing. */
         NO_MATCH,
-        /** A rule fits the tag that it says, but the record has none for it; it was sent nothing. */
+        /** A rule matches the reported tag, but no tag is configured for the device; nothing was sent. */
         UNCONFIRMED,
         /** It has refused, or was refused; the message says why. */
         FAILED,

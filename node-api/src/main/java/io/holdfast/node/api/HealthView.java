@@ -5,16 +5,16 @@ import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Whether a node is well, cheaply: no other node is asked.
+ * The result of a node's local health check, which contacts no other node.
  *
  * @param status {@code UP} or {@code DOWN}
  * @param node its id
  * @param site its site
  * @param role its site's role
- * @param epoch newest epoch that it obeys
+ * @param epoch newest epoch that it has accepted
  * @param writable whether this node would take a write now (itself or by its leader)
- * @param checks part to finding, {@code ok} or a sentence
- * @param sites whom else to ask; absent until a site is added or removed
+ * @param checks the result for each component: {@code ok} or a sentence
+ * @param sites the other nodes to contact; absent until a site is added or removed
  */
 public record HealthView(
         String status,

@@ -5,16 +5,16 @@ import org.jspecify.annotations.Nullable;
 
 /** The part of {@link NodeApi} for backup history and forecasts. Every node answers, also without a leader. */
 public interface HistoryApi {
-    /** How each client stands, and its outcomes day by day. */
+    /** Returns each client's status and daily backup outcomes. */
     @Route("GET /history?client&days")
     HistoryView history(Period period);
 
-    /** When each store of both sites is full. */
+    /** Forecasts when each store of both sites will be full. */
     @Route("GET /history/stores")
     List<StoreForecast> storeForecasts();
 
     /**
-     * Whose history, and how much of it.
+     * The clients and period of a history query.
      *
      * @param client a name or id; absent for all
      * @param days of UTC, today among them; 1 to {@value #MOST_DAYS}

@@ -6,7 +6,7 @@ import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
 /**
- * How clients stand, and what became of their backups in a period.
+ * The status of clients, and their backup outcomes over a period.
  *
  * @param unknown why the outcomes are not known; they are all 0 then. Absent when they are known
  * @param clients the worst first
@@ -47,16 +47,16 @@ public record HistoryView(@Nullable String unknown, List<Client> clients, List<D
      * @param id of its resource
      * @param name its name
      * @param group its group
-     * @param policy the policy of that
-     * @param critical whether business goes on at DR only with it
+     * @param policy its group's policy
+     * @param critical whether the business needs it at DR
      * @param retired whether it is backed up no more
      * @param newest when the newest good backup began that can be restored; absent when there is none
      * @param atBoth whether that one is proven at both sites
-     * @param trouble what needs somebody, in a sentence without its full stop; absent when nothing does
+     * @param trouble what needs attention, in a sentence without its full stop; absent when nothing does
      * @param points how many backups it has, but for incomplete ones after the newest good one; -1 when a catalog does not answer
      * @param pointsAtOneSite of these, not proven at both sites
      * @param sizeBytes of the sources in its newest backup; -1 when unknown
-     * @param restore how long a whole restore takes; absent when none of the recent jobs tells
+     * @param restore how long a whole restore takes; absent when no recent job measures it
      * @param last24h outcomes of the last 24 hours
      * @param last7d of today and the six days before
      * @param total of the whole period
@@ -126,6 +126,6 @@ public record HistoryView(@Nullable String unknown, List<Client> clients, List<D
         }
     }
 
-    /** How many seconds a whole restore takes, as the one shows that began at {@code measured}. */
+    /** The estimated seconds for a full restore, based on the restore that began at {@code measured}. */
     public record Restore(double seconds, Moment measured) {}
 }

@@ -6,12 +6,12 @@ import org.jspecify.annotations.Nullable;
 /**
  * A legal hold.
  *
- * @param id its own
- * @param piece the data piece that it names; absent when it names a client
- * @param client the client whose pieces it names; absent when it names a piece
- * @param clientName name of that client; absent when it is none any more
+ * @param id the hold's id
+ * @param piece the data piece that it holds; absent when it names a client
+ * @param client the client whose pieces it holds; absent when it names a piece
+ * @param clientName name of that client; absent when the client no longer exists
  * @param since when it began
- * @param until when it goes, because somebody has released it; absent otherwise
+ * @param until when its release takes effect; absent otherwise
  * @param who the operator
  * @param reason in the operator's words
  */

@@ -4,7 +4,7 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * An identifier as stored and as it is dialled in the current epoch.
+ * An identifier as stored, and as resolved in the current epoch.
  *
  * @param logical as stored: the local site's addresses
  * @param physical as rewritten for the active site; absent when it was refused

@@ -3,7 +3,7 @@ package io.holdfast.node.api;
 import java.util.List;
 import java.util.UUID;
 
-/** Backups and restores: a part of {@link NodeApi}. */
+/** The part of {@link NodeApi} for backup and restore jobs. */
 public interface JobApi {
     /** Starts a backup and returns at once: its job is OPEN, or ended when it was refused early. */
     @Route("POST /backups")
@@ -25,7 +25,7 @@ public interface JobApi {
     @Route("POST /jobs/{id}/cancel")
     JobView cancelJob(UUID id);
 
-    /** How an identifier would be dialled now. A refusal is part of the answer, not an exception. */
+    /** Resolves an identifier for the active site. A refusal is returned in the result, not thrown. */
     @Route("GET /resolve?identifier")
     IdentifierView resolve(String identifier);
 }

@@ -5,21 +5,21 @@ import java.util.Map;
 import java.util.UUID;
 import org.jspecify.annotations.Nullable;
 
-/** Jobs as lists and charts show them: a part of {@link NodeApi}. */
+/** The part of {@link NodeApi} for searching and counting jobs. */
 public interface JobSearchApi {
     /** How many jobs one answer has at most. */
     int PAGE = 50;
 
-    /** Jobs that the record still has: the running ones first, then the newest. */
+    /** Searches the jobs in the cluster state: running ones first, then the newest. */
     @Route("GET /history/jobs?text&client&kind&outcome&from&until&skip")
     Found searchJobs(Search search);
 
-    /** How one job went, or goes. */
+    /** Returns a job's progress over time. */
     @Route("GET /jobs/{id}/course")
     Course jobCourse(UUID id);
 
     /**
-     * Which jobs. What is absent narrows nothing.
+     * A job filter. Absent fields match everything.
      *
      * @param text a part of the client's name, the job's id or a backup's message, in any case
      * @param client a name or id
@@ -27,7 +27,7 @@ public interface JobSearchApi {
      * @param outcome as in {@link Row}
      * @param from begun then or later, epoch microseconds; without {@code until}, also all that still run
      * @param until begun before then
-     * @param skip so many are passed over
+     * @param skip number of jobs to skip
      */
     record Search(
             @Nullable String text,
@@ -39,13 +39,13 @@ public interface JobSearchApi {
             int skip) {}
 
     /**
-     * What a search has found.
+     * The results of a job search.
      *
      * @param rows at most {@value #PAGE}
      * @param matching how many there are in all
      * @param outcomes how many there are of each, whichever one was asked for
      * @param hours the last 24, oldest first, whichever time and outcome were asked for
-     * @param keptSince the record has forgotten jobs from before; absent when it has all of the time that was asked for
+     * @param keptSince the cluster state has forgotten jobs from before; absent when it has all of the time that was asked for
      */
     record Found(
             List<Row> rows,
@@ -70,7 +70,7 @@ public interface JobSearchApi {
     record Hour(Moment from, int jobs, int failed) {}
 
     /**
-     * A job in short; {@link JobView} tells the fields.
+     * A job summary; see {@link JobView} for the fields.
      *
      * @param kind {@code backup}, {@code restore}, or its {@code dry run}
      * @param message of a backup alone
@@ -92,7 +92,7 @@ public interface JobSearchApi {
             @Nullable Double part) {}
 
     /**
-     * How a job went.
+     * A job's progress over time.
      *
      * @param failures how many of its client and kind have failed in a row, up to this one
      * @param samples oldest first; the leader that followed it has them, of its last 500 jobs, until it ends

@@ -9,7 +9,7 @@ import org.jspecify.annotations.Nullable;
  *
  * @param id UUIDv7
  * @param kind {@code backup} or {@code restore}
- * @param state where it stands
+ * @param state its current state
  * @param level of a backup: {@code full} or {@code incremental}
  * @param client whose agent does it: the source of a backup, the target of a restore
  * @param clientName its name
@@ -17,16 +17,16 @@ import org.jspecify.annotations.Nullable;
  * @param epoch in which it was started, as in {@code 3.dr}
  * @param started leader's time
  * @param ended when its outcome was committed: the acknowledgement
- * @param message for anything but COMPLETE: what, to which thing, what next; else empty
- * @param continues the CHECKPOINTED job that this one goes on with
- * @param continuedBy of a CHECKPOINTED job: the one that goes on with it, once that is opened
+ * @param message for anything but COMPLETE: the problem and what to do next; else empty
+ * @param continues the CHECKPOINTED job that this one resumes
+ * @param continuedBy of a CHECKPOINTED job: the one that resumes it, once started
  * @param warnings how many files vanished, could not be read, ...
  * @param progress counts so far, final once ended
  * @param protection of a backup: whether all of it is at the other site
  * @param protectedAt when it was shown DR_PROTECTED
  * @param protectedSeconds from {@code ended} to {@code protectedAt}
  * @param safety how safe its record and its piece are, and whether that is enough
- * @param identifiers its pairs, logical as stored and physical as dialled
+ * @param identifiers its pairs, logical as stored and physical as resolved
  * @param log newest lines last, bounded
  */
 public record JobView(
@@ -83,22 +83,22 @@ public record JobView(
                 lines);
     }
 
-    /** Where a job stands. */
+    /** The state of a job. */
     public enum State {
         /** Started, outcome not committed. */
         OPEN,
-        /** All of it. */
+        /** Completed in full. */
         COMPLETE,
-        /** All that could be read; the log names the rest. */
+        /** Completed for everything readable; the log lists the rest. */
         COMPLETE_WITH_WARNINGS,
         /** Nothing was committed. */
         FAILED,
         /** Stopped on request; nothing was committed. */
         CANCELLED,
-        /** Stopped by a planned move; a backup goes on as another job, which sends what is missing. */
+        /** Stopped by a switchover. A backup resumes as another job, which sends what is missing. */
         CHECKPOINTED;
 
-        /** Whether a data piece stands (backup) or the target is usable (restore). */
+        /** Whether a data piece was committed (backup) or the target is usable (restore). */
         public boolean succeeded() {
             return this == COMPLETE || this == COMPLETE_WITH_WARNINGS;
         }
@@ -133,7 +133,7 @@ public record JobView(
             double dedupRatio,
             double seconds,
             @Nullable Long firstByteMillis) {
-        /** Begins the phase of a job that somebody holds up who does not answer. */
+        /** The prefix of the phase of a job that waits for an unreachable peer. */
         public static final String WAITS = "waits for ";
 
         /** Nothing yet. */
@@ -141,16 +141,16 @@ public record JobView(
     }
 
     /**
-     * How safe a job is, and whether its client's policy is content with that.
+     * A job's protection level, and whether it satisfies the client's policy.
      *
      * @param level of its newest record in the resource DB, as of every write
      * @param rpoAtRisk when UNPROTECTED: what is at the active site only
      * @param greenAt of a backup: the level that its policy asks for: {@code local}, {@code dr-log},
      *     {@code dr-data}; {@code local} of a restore
      * @param reached {@code none}, or the highest of them that it has reached
-     * @param green whether it has ended well and reached {@code greenAt}
-     * @param waitsFor {@code greenAt}, when it has ended well, has not reached it, and still may
-     * @param away whether the other site is away, so that nothing is on its way there
+     * @param green whether it has succeeded and reached {@code greenAt}
+     * @param waitsFor {@code greenAt}, when it has succeeded, has not reached it, and still may
+     * @param away whether the other site is unreachable, so that nothing is being replicated
      */
     public record Safety(
             Level level,

@@ -4,7 +4,7 @@ import java.util.List;
 
 /** The part of {@link NodeApi} for retention and garbage collection. */
 public interface LifetimeApi {
-    /** The policies, and of every data piece whether it stays and why. Asks the catalogs. */
+    /** Returns the policies, and whether and why each backup is kept. Queries the catalogs. */
     @Route(value = "GET /retention", patience = Route.Patience.LONG)
     RetentionView retention();
 
@@ -12,34 +12,31 @@ public interface LifetimeApi {
     @Route("POST /retention/confirm-clock")
     GcView confirmClock();
 
-    /**
-     * Data pieces expire by name, after a delay in which it can be taken back. All or none; refused when a hold
-     * names one, or a lock keeps it.
-     */
+    /** Expires backups manually, after a delay in which this can be undone. Atomic; refused if one is under a hold or lock. */
     @Route("POST /expiries")
     Saved<List<ExpiryView>> expire(Requests.Expire request);
 
-    /** The data pieces and holds that are to end. */
+    /** Lists the pending expiries and hold releases, which can still be undone. */
     @Route("GET /expiries")
     List<EndingView> endings();
 
-    /** Some of them stay. All or none. Returns what they were. */
+    /** Cancels pending expiries or hold releases, atomically. Returns the cancelled entries. */
     @Route("POST /expiries/take-back")
     Saved<List<EndingView>> takeBack(Requests.TakeBack request);
 
-    /** The legal holds. */
+    /** Lists the legal holds. */
     @Route("GET /holds")
     List<HoldView> holds();
 
-    /** A legal hold begins. */
+    /** Places a legal hold. */
     @Route("POST /holds")
     Saved<HoldView> hold(Requests.Hold request);
 
-    /** A legal hold ends, after a delay in which it can be taken back. Returns what it was. */
+    /** Releases a legal hold, after a delay in which this can be undone. Returns the hold. */
     @Route("POST /holds/release")
     Saved<HoldView> release(Requests.Release request);
 
-    /** What the collectors of all stores know, and what was done lately. Asks every store. */
+    /** Returns the status and recent runs of garbage collection. Queries every store. */
     @Route("GET /gc")
     GcView gc();
 
@@ -47,7 +44,7 @@ public interface LifetimeApi {
     @Route(value = "POST /gc", patience = Route.Patience.MOVE)
     GcView collect();
 
-    /** Why every byte of every store stays or goes. Changes nothing. */
+    /** Explains why each byte of each store is kept or deleted. Changes nothing. */
     @Route(value = "GET /gc/plan", patience = Route.Patience.MOVE)
     GcPlanView gcPlan();
 

@@ -5,9 +5,8 @@ import java.util.UUID;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What was acknowledged at the lost site and is not known to be here: what this
- * site's log knows as open or unprotected, and the time from which nothing is known at all. It is
- * completed when the lost site returns.
+ * The writes that the lost site acknowledged and that may be missing here: jobs that this site's log has as open or unprotected,
+ * and the time after which nothing is known. Completed when the lost site returns.
  *
  * @param epoch that opened with it; absent before any failover
  * @param unknownSince last contact with the lost site: what came later was never seen here

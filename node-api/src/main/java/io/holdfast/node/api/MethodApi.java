@@ -4,9 +4,8 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The method repository: the part of {@link NodeApi} about packages, and about the agents that have them. Each node answers
- * for itself and for the agents of its site; nothing is sent on. What administrators have signed about packages is in the
- * resources of the types {@code method} and {@code vendor}.
+ * The part of {@link NodeApi} for method packages and their installation on agents. Each node answers for itself and its site's
+ * agents; nothing is forwarded. Administrators' signed statements are resources of the types {@code method} and {@code vendor}.
  */
 public interface MethodApi {
     /**
@@ -21,7 +20,7 @@ public interface MethodApi {
     @Route("GET /methods/packages/{sha256}?offset")
     Part packagePart(PartAt place);
 
-    /** Gives this node the next part of a package. It hands the package to nobody before a statement names it. */
+    /** Uploads the next part of a package. The package is not distributed until a statement names it. */
     @Route("POST /methods/packages")
     Received uploadPackage(Part part);
 
@@ -33,17 +32,17 @@ public interface MethodApi {
      * One node's copy of the repository.
      *
      * @param location as the MBR names it
-     * @param packages the digests of those that the record names and this node has
+     * @param packages the digests of those that the cluster state names and this node has
      */
     record Repository(String node, String location, List<String> packages, List<Check> checks) {}
 
     /**
-     * What came of asking one agent for one method.
+     * The result of checking one method on one agent.
      *
      * @param client its name
      * @param version that it has now; null when it has none, or did not say
      * @param problem why it does not have what is meant for it
-     * @param steps of the protocol, for people; only in the answer to a push
+     * @param steps of the protocol, for display; only in the answer to a push
      */
     record Check(
             String client,
@@ -69,7 +68,7 @@ public interface MethodApi {
     record Received(long bytes) {}
 
     /**
-     * Whose agent is asked.
+     * A request to push methods to a client's agent.
      *
      * @param client name or id
      * @param name one method; null for all that the client needs or has

@@ -6,7 +6,7 @@ import java.util.Map;
 import java.util.TreeMap;
 
 /**
- * What a monitoring system wants to know of one node.
+ * The metrics of one node.
  *
  * @param metrics sorted as they should be read; names are unique
  */
@@ -16,11 +16,11 @@ public record MetricsView(List<Metric> metrics) {
         metrics = List.copyOf(metrics);
     }
 
-    /** Whether a number may fall. */
+    /** The type of a metric. */
     public enum Kind {
-        /** It may. */
+        /** A value that can rise and fall. */
         GAUGE,
-        /** It only rises while the process lives; its name has no {@code _total}, its text has. */
+        /** A value that only rises while the process runs. The text format appends {@code _total} to its name. */
         COUNTER
     }
 

@@ -7,7 +7,7 @@ import java.time.temporal.ChronoUnit;
 import java.util.Locale;
 
 /**
- * A point in time as the cluster's leader saw it, in both forms that are wanted.
+ * A point in time by the leader's clock, as text and as a number.
  *
  * @param iso UTC, always with six decimals: {@code 2026-11-21T23:41:45.000001Z}
  * @param micros microseconds since the epoch of 1970
@@ -17,7 +17,7 @@ public record Moment(String iso, long micros) {
             DateTimeFormatter.ofPattern("uuuu-MM-dd'T'HH:mm:ss.SSSSSS'Z'", Locale.ROOT)
                     .withZone(ZoneOffset.UTC);
 
-    /** The clocks of the nodes agree so far, or signatures would not be good. */
+    /** The maximum clock skew between nodes; beyond it, signatures are rejected. */
     private static final long CLOCKS_MICROS = 5 * 60 * 1_000_000L;
 
     /** The moment of these epoch microseconds. */
@@ -26,8 +26,8 @@ public record Moment(String iso, long micros) {
     }
 
     /**
-     * Whether something is dated in the future: a clock was wrong when it was written. It must not stand for what happens
-     * from now on, or nothing would happen until then.
+     * Whether a timestamp is in the future, because a clock was wrong when it was written. Callers must not schedule from it, or
+     * nothing would happen until then.
      */
     public static boolean isToCome(long micros, long nowMicros) {
         return micros > nowMicros + CLOCKS_MICROS;

@@ -1,18 +1,17 @@
 package io.holdfast.node.api;
 
 /**
- * Everything a node can be asked from outside. Reads answer from this node. Writes that arrive at a
- * node which may not take them are sent on to the leader of the active site by the implementation;
- * a failover is served by a STANDBY node itself, without any leader.
+ * The public API of a node. Reads are served locally. Writes that this node cannot accept are forwarded to the leader of the active
+ * site. A failover is served by a STANDBY node itself, without a leader.
  *
- * <p>What an operator changes comes back {@link Saved}: it is PROTECTED or UNPROTECTED. Jobs say it
- * themselves ({@link JobView.Safety}). A failover or a switchover is told step by step: the one leaves the
- * other site behind, the other ends only when both sites have acknowledged it.
+ * <p>An operator's change returns {@link Saved}, which is PROTECTED or UNPROTECTED; jobs report this in {@link JobView.Safety}.
+ * Failover and switchover report their steps instead: a failover proceeds without the other site, while a switchover ends only when
+ * both sites have acknowledged it.
  *
  * <p>Every method may throw {@link ApiException} and blocks until it has an answer; callers use a
  * thread of their own. Implementations are thread-safe.
  *
- * <p>It is put together from parts, each served by a class of its own: see {@link Apis}.
+ * <p>It is composed of parts, each implemented by its own class; see {@link Apis}.
  */
 public interface NodeApi
         extends CoreApi,

@@ -8,11 +8,10 @@ import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 
 /**
- * From where a request came, for the audit log. While one is current, the REST client tells it to the node that it asks.
+ * The origin of a request, for the audit log. While one is bound, the REST client passes it to the node that it calls.
  *
  * @param address of the other end of the connection; empty when a node acts by itself
- * @param said the addresses that the request had come from before, as that end says, the first one first and with spaces
- *     between them; nothing proves them
+ * @param said earlier addresses as reported by that end, original first, separated by spaces; unverified
  */
 public record Origin(String address, String said) {
     /** The header that carries {@link #onward}. */
@@ -22,7 +21,7 @@ public record Origin(String address, String said) {
     private static final Pattern ADDRESS = Pattern.compile("[0-9a-fA-F.:]{2,45}");
     private static final int MOST_SAID = 3;
 
-    /** Of what a node does by itself. */
+    /** The origin of a node's own actions. */
     public static final Origin NONE = new Origin("", "");
 
     /** Of a connection, such as a browser's. */
@@ -45,17 +44,17 @@ public record Origin(String address, String said) {
                 String.join(" ", said.subList(Math.max(0, said.size() - MOST_SAID), said.size())));
     }
 
-    /** That of the request which this thread serves. */
+    /** The origin of the request that this thread serves. */
     public static Origin current() {
         return CURRENT.orElse(NONE);
     }
 
-    /** Does something in this thread with this as the current one. */
+    /** Runs an action with this as the current origin. */
     public <T> T during(Supplier<T> call) {
         return ScopedValue.where(CURRENT, this).call(call::get);
     }
 
-    /** What the next node is told. */
+    /** The header value for the next node. */
     public String onward() {
         return (said + " " + address).strip();
     }

@@ -3,14 +3,14 @@ package io.holdfast.node.api;
 import java.util.OptionalDouble;
 
 /**
- * How many backups ended in which way.
+ * Backup counts by outcome.
  *
- * @param good made a piece that lacks no source
- * @param atBoth of the good ones, proven at both sites
+ * @param good completed with all sources
+ * @param atBoth of the good ones, confirmed at both sites
  * @param warned of the good ones, with warnings
- * @param failed made no such piece
+ * @param failed did not complete with all sources
  * @param missed were due by schedule, and were never started
- * @param cancelled stopped by somebody, or by the loss of a site
+ * @param cancelled stopped by a user, or by the loss of a site
  * @param storedBytes what they sent to the store, after deduplication and compression
  */
 public record Outcomes(
@@ -24,7 +24,7 @@ public record Outcomes(
     /** No backup at all. */
     public static final Outcomes NONE = new Outcomes(0, 0, 0, 0, 0, 0, 0);
 
-    /** Both together. */
+    /** Returns the sum of both. */
     public Outcomes plus(Outcomes more) {
         return new Outcomes(
                 good + more.good,
@@ -36,7 +36,7 @@ public record Outcomes(
                 storedBytes + more.storedBytes);
     }
 
-    /** How many should have been good: all of them. */
+    /** The total number of backups that were due. */
     public long due() {
         return good + failed + missed + cancelled;
     }

@@ -5,8 +5,8 @@ import java.util.UUID;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What the record says of a move to the passive site. The active site knows more of it than a {@link PreflightView}
- * can: it has the backups that the other one never heard of.
+ * The expected effect of a failover, from the cluster state. The active site knows more than a {@link PreflightView} can, including
+ * backups that have not reached the passive site.
  *
  * @param atRisk the jobs that a failover now would list
  * @param goOn how many clients would be backed up there
@@ -24,7 +24,7 @@ public record OutlookView(
         List<IdentifierView> unmapped,
         List<Rehearsal> rehearsals,
         List<String> rehearsalTimes) {
-    /** Older reports stay in the record. */
+    /** Older reports stay in the cluster state. */
     public static final int MOST_REHEARSALS = 8;
 
     /** Copies the lists. */

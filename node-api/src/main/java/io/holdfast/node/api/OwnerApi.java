@@ -8,58 +8,58 @@ import org.jspecify.annotations.Nullable;
 
 /** The part of {@link NodeApi} for data owners and their verdicts on restores. */
 public interface OwnerApi {
-    /** Begins the name of a folder, in an owner's test folder, that holds a restore test. */
+    /** The name prefix of restore tests in an owner's test folder. */
     String TEST = "test-";
 
-    /** Begins the name of one that holds any other copy. */
+    /** The name prefix of all other copies. */
     String COPY = "copy-";
 
     /** The clients that the caller may see, with their owners and verdicts; by name. */
     @Route(value = "GET /owners/systems", patience = Route.Patience.LONG)
     List<Owned> systems();
 
-    /** The verdicts that the record has of a client, by name or id; that of the newest test first. */
+    /** The verdicts that the cluster state has of a client, by name or id; that of the newest test first. */
     @Route("GET /owners/verdicts?client")
     List<Verdict> verdicts(String client);
 
-    /** What a restore test has shown. REFUSED for a job that is none, or has not ended. */
+    /** Returns a restore test's result. REFUSED if the job is not a test or has not ended. */
     @Route("GET /owners/tests/{id}")
     RestoreTest restoreTest(UUID id);
 
-    /** Keeps what an owner says of a test, with the owner's signature. A test is judged once. */
+    /** Stores an owner's signed verdict on a restore test. Each test gets one verdict. */
     @Route("POST /owners/verdicts")
     Saved<Verdict> judge(Judgement judgement);
 
-    /** What the owners of a client, by name or id, and the backup team have written to each other; oldest first. */
+    /** Lists the messages between a client's owners and the backup team, oldest first. Takes a name or id. */
     @Route("GET /owners/messages?client")
     List<Message> messages(String client);
 
-    /** Adds to that. */
+    /** Adds a message to a client's thread. */
     @Route("POST /owners/messages")
     Saved<Message> writeMessage(Writing writing);
 
-    /** Keeps what an owner says to clients that were handed over. Answers their ids. */
+    /** Records an owner's response to client handovers. Returns the clients' ids. */
     @Route("POST /owners/handovers")
     Saved<List<UUID>> acknowledge(Acknowledgement acknowledgement);
 
-    /** What the owner who asks has chosen. */
+    /** Returns the calling data owner's settings. */
     @Route("GET /owners/settings")
     Chosen settings();
 
-    /** Changes that. */
+    /** Updates the calling data owner's settings. */
     @Route("POST /owners/settings")
     Saved<Chosen> changeSettings(Settings settings);
 
-    /** What the newest verdict means today. */
+    /** The certification status that follows from the newest verdict. */
     enum Certification {
-        /** An owner was satisfied, not long ago. */
+        /** An owner has recently accepted a restore test. */
         CERTIFIED,
-        /** An owner was not. */
+        /** An owner has rejected a restore test. */
         NOT_CERTIFIED,
-        /** Nobody has said anything, or it was too long ago. */
+        /** There is no verdict, or it has expired. */
         UNKNOWN;
 
-        /** For people. */
+        /** The display text. */
         public String words() {
             return name().toLowerCase(Locale.ROOT).replace('_', ' ');
         }
@@ -128,7 +128,7 @@ public interface OwnerApi {
      * @param declined whether they are not the owner's
      */
     record Acknowledgement(List<UUID> ids, boolean declined) {
-        /** Of one call. */
+        /** The maximum number of clients in one call. */
         public static final int MOST = 50;
     }
 
@@ -149,30 +149,30 @@ public interface OwnerApi {
      * @param text 1 to {@value #MOST_CHARS} characters
      */
     record Writing(String client, String text) {
-        /** Of a message. */
+        /** The maximum length of a message. */
         public static final int MOST_CHARS = 1_000;
 
-        /** What a person has written, without signs that steer a terminal or turn the reading direction. */
+        /** Returns user text without terminal control or bidirectional override characters. */
         public static String plain(String text) {
             return text.replaceAll("[\\p{Cc}\\u2028-\\u202e\\u2066-\\u2069&&[^\\n\\t]]", "")
                     .strip();
         }
     }
 
-    /** Of which jobs somebody is told. */
+    /** Which jobs a user is notified of. */
     enum Tell {
-        /** Of those that went wrong, and of tests that wait for a verdict. */
+        /** Failed jobs, and tests that await a verdict. */
         FAILURE,
-        /** Of all. */
+        /** All jobs. */
         ALWAYS,
-        /** Of none, nor of answers of the backup team. */
+        /** No jobs, and no replies from the backup team. */
         NEVER
     }
 
     /**
-     * What a person has chosen.
+     * A data owner's settings.
      *
-     * @param tell of which jobs
+     * @param tell which jobs to be notified of
      * @param to a mail address, or the URL of a webhook; empty for nowhere. An answer has only the beginning of a URL and {@value
      *     #HIDDEN}; sent back so, it stays
      * @param remindDays how often systems are named that wait for the person; 0 for never, at most {@value #MOST_REMIND_DAYS}
@@ -183,13 +183,13 @@ public interface OwnerApi {
         /** Stands for the rest of a URL. */
         public static final String HIDDEN = "…";
 
-        /** Between two reminders. */
+        /** The longest interval between reminders. */
         public static final int MOST_REMIND_DAYS = 365;
 
-        /** Of statistics. */
+        /** The longest retention of statistics. */
         public static final int MOST_YEARS = 10;
 
-        /** Of who has chosen nothing. */
+        /** The default settings. */
         public static final Settings DEFAULT = new Settings(Tell.FAILURE, "", 7, Dates.ENGLISH, 5);
 
         /** The same with another address. */
@@ -197,7 +197,7 @@ public interface OwnerApi {
             return new Settings(tell, other, remindDays, dates, keepYears);
         }
 
-        /** Never a URL. */
+        /** Omits the URL. */
         @Override
         public String toString() {
             return "Settings";
@@ -205,7 +205,7 @@ public interface OwnerApi {
     }
 
     /**
-     * Settings, and what goes with them.
+     * A user's settings, with the allowed destinations and the delivery status.
      *
      * @param settings as they are
      * @param places the domains of mail and beginnings of URLs that the backup team allows
@@ -214,7 +214,7 @@ public interface OwnerApi {
     record Chosen(Settings settings, List<String> places, @Nullable String problem) {}
 
     /**
-     * A restore of a whole backup into a test folder, as the record has it.
+     * A restore of a whole backup into a test folder, as the cluster state has it.
      *
      * @param job its id
      * @param client whose backup it is
@@ -263,12 +263,12 @@ public interface OwnerApi {
      * @param comment in the owner's words; at most {@value #MOST_CHARS} characters, and may be empty
      */
     record Judgement(RestoreTest test, boolean satisfied, String comment) {
-        /** Of a comment. */
+        /** The maximum length of a comment. */
         public static final int MOST_CHARS = 500;
     }
 
     /**
-     * A judgement that the record keeps.
+     * A stored verdict on a restore test.
      *
      * @param judgement what was said
      * @param by who said it

@@ -6,12 +6,12 @@ import java.util.UUID;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Users and API tokens: the part of {@link NodeApi} about them. Whoever calls has sealed what is secret; no call carries a password, and none
- * gives back what is sealed.
+ * The part of {@link NodeApi} for users and API tokens. The caller encrypts all secrets; no call carries a password or returns the
+ * encrypted data.
  */
 public interface PeopleApi {
     /**
-     * Who has an account.
+     * The list of accounts.
      *
      * @param all users and tokens, by name
      * @param nodesKey the public half of the key that all nodes have, in base64: secrets of single sign-on are sealed for it
@@ -41,7 +41,7 @@ public interface PeopleApi {
     @Route("GET /accounts?name")
     Accounts accounts(@Nullable String name);
 
-    /** Makes an account, or gives it another certificate, or another key. */
+    /** Creates an account, or replaces its certificate or key. */
     @Route("POST /accounts")
     Saved<AccountView> putAccount(AccountChange change);
 
@@ -49,11 +49,11 @@ public interface PeopleApi {
     @Route("DELETE /accounts/{id}")
     Saved<AccountView> deleteAccount(UUID id);
 
-    /** Seals the caller's own account anew, under another password or with another second factor. Ends all its sessions. */
+    /** Re-encrypts the caller's account with a new password or second factor. Ends all its sessions. */
     @Route("POST /accounts/own")
     Saved<AccountView> changeOwnAccount(AccountChange change);
 
-    /** Makes known to all nodes what was used up at one. May be repeated. Returns the account's id. */
+    /** Replicates ended sessions and used codes to all nodes. Idempotent. Returns the account's id. */
     @Route("POST /accounts/used")
     Saved<UUID> useUp(UsedUp used);
 }

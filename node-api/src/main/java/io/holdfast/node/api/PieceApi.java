@@ -3,21 +3,21 @@ package io.holdfast.node.api;
 import java.util.List;
 import java.util.UUID;
 
-/** Data pieces and what is in them: a part of {@link NodeApi}. */
+/** The part of {@link NodeApi} for data pieces (backups) and their content. */
 public interface PieceApi {
-    /** Data pieces, newest first. */
+    /** Lists backups (data pieces), newest first. */
     @Route("GET /pieces?client&limit&partial&until")
     List<PieceView> pieces(Requests.PieceFilter filter);
 
-    /** One data piece. */
+    /** Returns one backup. */
     @Route("GET /pieces/{id}")
     PieceView piece(UUID id);
 
-    /** The sealed beginning of a data piece, as its storage has it: what a grant is made from. */
+    /** Returns a backup's header with its encrypted key, from which a read grant is created. */
     @Route("GET /pieces/{id}/header")
     SealedPiece sealedPiece(UUID id);
 
-    /** Entries of a data piece's tree, opened by an agent: servers have no keys. Bounded: 100,000. */
+    /** Lists up to 100,000 entries of a backup. An agent decrypts them, since servers have no keys. */
     @Route(
             value = "GET /pieces/{piece}/entries?path&recursive&via&grant",
             patience = Route.Patience.LONG)

@@ -8,7 +8,7 @@ import java.util.UUID;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A data piece as the catalog records it, with what the cluster knows about its safety.
+ * A data piece (one backup) as the catalog records it, with its protection status.
  *
  * @param piece its identity, UUIDv7
  * @param client whose data it is
@@ -16,17 +16,17 @@ import org.jspecify.annotations.Nullable;
  * @param dataPiece what was backed up: path or database
  * @param type {@code files/full}, {@code files/incremental}, ...
  * @param owner the data owner
- * @param location where it lies, logical and as it would be dialled now
+ * @param location where it is stored, logical and as resolved now
  * @param backupTime leader's time at the start of the job
- * @param expiry when it expires, at the site that keeps it longer; absent for never, and while nobody can know
- * @param byPolicy whether nobody can know: its policy counts pieces, so the ones still to come decide
+ * @param expiry when it expires, at the site that keeps it longer; absent for never, and while it cannot be predicted
+ * @param byPolicy whether the expiry depends on future backups, because its policy keeps a number of them
  * @param sizeBytes source bytes that it represents
  * @param originCatalog catalog that recorded it first
- * @param protection whether it survives the loss of the local site: one that DR alone keeps does, one that
- *     DR has let go does not
+ * @param protection whether it survives the loss of the local site: one that DR alone keeps does, one that has expired at DR does
+ *     not
  * @param protectedAt since when
- * @param state {@code NORMAL}, {@code ENDING} while its expiry by name can be taken back, {@code EXPIRED},
- *     {@code LOST} with its storage, or {@code RECOVERED_FROM_DIVERGENCE} when a returned site brought it
+ * @param state {@code NORMAL}, {@code ENDING} while its manual expiry can be undone, {@code EXPIRED}, {@code LOST} with its
+ *     storage, or {@code RECOVERED_FROM_DIVERGENCE} when a returned site brought it
  * @param keptAt the sites where it has not expired, {@code local} and {@code dr}; one alone when the policy lets
  *     that one keep longer, none when it is EXPIRED
  * @param optional the vendor's fields: {@code job}, {@code epoch}, {@code root}, {@code files}, {@code sources}, {@code
@@ -78,7 +78,7 @@ public record PieceView(
         return optional.getOrDefault("lacks", "").lines().toList();
     }
 
-    /** Whether somebody has expired it by name, perhaps as a thief's, and can still take that back. */
+    /** Whether it was expired manually, for example as compromised, and that can still be undone. */
     public boolean ending() {
         return state.equals("ENDING");
     }

@@ -6,45 +6,45 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What a node does for a portal, and for nobody else: it lets data owners in and out, and tells how jobs have ended. The portal keeps no key of theirs. It
- * shows a person's session in the header {@value #SESSION}, here and with the calls of {@link NodeApi} that owners may make.
+ * The calls reserved for portals: signing data owners in and out, and the job feed. A portal holds no user keys. It sends the
+ * user's session in the header {@value #SESSION}, here and in the {@link NodeApi} calls open to owners.
  *
- * <p>Whoever is not let in gets an {@link ApiException} that {@link ApiException#isForbidden is forbidden}, with words for that
- * person.
+ * <p>A refused sign-in throws an {@link ApiException} that {@link ApiException#isForbidden is forbidden}, with a message for the
+ * user.
  */
 public interface PortalApi extends FeedApi {
     /** The header with {@link Entry#session}. */
     String SESSION = "Holdfast-Session";
 
-    /** Whether this is the node to ask. It is all that a portal learns without a session. */
+    /** Describes this node, so that a portal can choose one. This is all it learns without a session. */
     @Route(value = "GET /portal/node", patience = Route.Patience.QUICK)
     Greeting greet();
 
-    /** Judges name and password. */
+    /** Verifies a name and password. */
     @Route("POST /portal/password")
     Entry password(Typed typed);
 
-    /** Judges the code that follows a right password. */
+    /** Verifies the second-factor code after a correct password. */
     @Route("POST /portal/code")
     Entry code(Typed typed);
 
-    /** Whose link the ticket is. Looking does not use it up. */
+    /** Returns the user of an invitation link, without consuming it. */
     @Route("POST /portal/link")
     Invited invited(Typed typed);
 
-    /** Chooses the first password, which ends the link. */
+    /** Sets the first password, which consumes the link. */
     @Route("POST /portal/first")
     Entry choose(Typed typed);
 
-    /** Where the browser goes for single sign-on. */
+    /** Starts single sign-on and returns the redirect to the provider. */
     @Route("POST /portal/sso")
     Departure leave(Trip trip);
 
-    /** Judges what the browser brings back from there. */
+    /** Completes single sign-on by verifying the provider's response. */
     @Route("POST /portal/sso/back")
     Arrival arrive(Trip trip);
 
-    /** Whose session this is. */
+    /** Returns the session's user. */
     @Route("GET /portal/self")
     Self self();
 
@@ -56,11 +56,11 @@ public interface PortalApi extends FeedApi {
     @Route("POST /portal/self/password")
     Entry changePassword(Typed typed);
 
-    /** The second factor that a ticket stands for; else a new one. It does not count yet. */
+    /** Returns the pending second factor of a ticket, or a new one. It is not active yet. */
     @Route("POST /portal/self/draft")
     Draft draft(Typed typed);
 
-    /** Makes a draft count, with its first code and the password. */
+    /** Activates a pending second factor, given its first code and the password. */
     @Route("POST /portal/self/factor")
     Entry addFactor(Typed typed);
 
@@ -85,7 +85,7 @@ public interface PortalApi extends FeedApi {
             @Nullable String provider) {}
 
     /**
-     * A way to the provider, or back. What a call does not need is empty.
+     * The parameters of a single sign-on redirect or callback. Unused fields are empty.
      *
      * @param portal {@code https://HOST:PORT}, as the browser knows it; the provider checks that
      * @param back the page to come back to
@@ -102,7 +102,7 @@ public interface PortalApi extends FeedApi {
         /** The path of the portal to which the provider sends people back. */
         public static final String WAY_BACK = "/login/sso/back";
 
-        /** Never a secret. */
+        /** Omits secrets. */
         @Override
         public String toString() {
             return "Trip";
@@ -110,7 +110,7 @@ public interface PortalApi extends FeedApi {
     }
 
     /**
-     * A browser that leaves.
+     * A redirect to the single sign-on provider.
      *
      * @param address at the provider
      * @param ticket has to come back with it, within a quarter of an hour
@@ -118,7 +118,7 @@ public interface PortalApi extends FeedApi {
     record Departure(String address, String ticket) {}
 
     /**
-     * One that is back.
+     * The result of a completed single sign-on.
      *
      * @param entry its session
      * @param back the page that it had asked for
@@ -126,7 +126,7 @@ public interface PortalApi extends FeedApi {
     record Arrival(Entry entry, String back) {}
 
     /**
-     * What a person has typed, or brought. What a call does not need is empty.
+     * The credentials that a user has supplied. Unused fields are empty.
      *
      * @param name of the user
      * @param password the present one
@@ -142,7 +142,7 @@ public interface PortalApi extends FeedApi {
             @JsonSetter(nulls = Nulls.AS_EMPTY) String code,
             @JsonSetter(nulls = Nulls.AS_EMPTY) String ticket,
             @JsonSetter(nulls = Nulls.AS_EMPTY) String browser) {
-        /** Never a secret. */
+        /** Omits secrets. */
         @Override
         public String toString() {
             return "Typed";
@@ -150,7 +150,7 @@ public interface PortalApi extends FeedApi {
     }
 
     /**
-     * How far somebody has come.
+     * The result of a sign-in step.
      *
      * @param session sealed for the nodes; empty while a code is needed
      * @param browser by which this browser's tries are counted apart from those of others; empty then, too
@@ -159,14 +159,14 @@ public interface PortalApi extends FeedApi {
     record Entry(String session, String browser, String ticket) {}
 
     /**
-     * Who has a link.
+     * The user of an invitation link.
      *
      * @param name of the user
      */
     record Invited(String name) {}
 
     /**
-     * Somebody who is signed in.
+     * The signed-in user.
      *
      * @param name of the user
      * @param csrf what each form of this session sends back
@@ -177,7 +177,7 @@ public interface PortalApi extends FeedApi {
     record Self(String name, String csrf, AccountView.Way way, long spares, Dates dates) {}
 
     /**
-     * A second factor that does not count yet.
+     * A second factor that is not active yet.
      *
      * @param ticket comes back with its first code
      * @param uri what an app scans

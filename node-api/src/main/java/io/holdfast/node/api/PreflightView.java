@@ -5,22 +5,22 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What a failover at this node would do, and what stands against it. Nothing was changed.
+ * A dry run of a failover at this node: its effects and obstacles.
  *
  * @param node that was asked
  * @param site its site
  * @param role its site's role
- * @param epoch newest epoch that it obeys
+ * @param epoch newest epoch that it has accepted
  * @param nextEpoch that the failover would open
  * @param verdict whether it may be done
  * @param refusals why not, each with what to do; with {@code NEEDS_FORCE}, what {@code --force}
  *     overrides
  * @param seen what was seen of the active site, and each storage and catalog of this one that does not answer; one finding a line
  * @param replication state of the replication as last known
- * @param replicationSince since when it stands so
+ * @param replicationSince when that state began
  * @param lastContact when the active site was last heard
  * @param lossLedger what would be listed as lost or unknown
- * @param goOn names of the clients whose backups go on
+ * @param goOn names of the clients whose backups continue
  * @param suspended the clients that would be suspended
  * @param unmapped the identifiers in use that nothing maps to this site
  */

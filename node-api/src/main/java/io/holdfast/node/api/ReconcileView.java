@@ -8,7 +8,7 @@ import java.util.UUID;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What became of a site that returned after a forced failover.
+ * The reconciliation status of a site that returned after a forced failover.
  *
  * @param state {@code NONE}, {@code WAITING} (not back yet), {@code RECONCILING}, {@code CATCHUP},
  *     {@code DONE}
@@ -18,9 +18,9 @@ import org.jspecify.annotations.Nullable;
  * @param handedOver the nodes of the returned site that have handed over everything they had
  * @param merged data pieces that only the returned site had, now in the catalog and restorable
  * @param aborted jobs that were unfinished there
- * @param settings what was changed in the resource DB there: never applied by itself
+ * @param settings what was changed in the resource DB there: never applied automatically
  * @param corrupt jobs of which both sites have a piece, and not the same one
- * @param needsSignature whether a planned move waits for {@code holdfast reconcile sign}
+ * @param needsSignature whether a switchover waits for {@code holdfast reconcile sign}
  * @param signature who has signed; absent while nobody has
  * @param bytesMissing bytes that the returned site's store lacked when the catch-up began
  * @param bytesMoved bytes sent to it in this catch-up
@@ -53,7 +53,7 @@ public record ReconcileView(
     }
 
     /**
-     * Before a signature, which would let a thief in again.
+     * Checks before signing that no revocation would be lost, which would readmit a compromised client.
      *
      * @throws ApiException REFUSED while a revocation of the returned site is not in force here
      */
@@ -98,7 +98,7 @@ public record ReconcileView(
      * @param type its type
      * @param classification {@code IDENTICAL}, {@code ADDITIVE}, {@code CONFLICT}, {@code OBSOLETE},
      *     as it stands now
-     * @param detail what happened to it, for people
+     * @param detail what happened to it, for display
      * @param base at the fork; absent when it did not exist
      * @param theirs as the returned site left it; absent when it deleted it
      * @param ours as it is now; absent when it does not exist
@@ -147,7 +147,7 @@ public record ReconcileView(
         }
     }
 
-    /** One field of a {@link Setting}, for people: a long value is cut, a missing one is a dash. */
+    /** One field of a {@link Setting}, for display: a long value is cut, a missing one is a dash. */
     public record Difference(String name, String base, String theirs, String ours) {}
 
     /** A job with two different pieces; verify both. */

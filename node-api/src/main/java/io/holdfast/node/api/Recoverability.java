@@ -8,9 +8,9 @@ import java.util.List;
 import java.util.Locale;
 
 /**
- * What a client can be restored to, where and how fast, in the words that every page and command uses. Pure.
+ * The standard text for a client's restore points, locations and restore time, shared by pages and commands. Pure.
  *
- * @param parts of the text; every second one, from the second on, is what matters most
+ * @param parts segments of the text; those at odd indexes are emphasized
  */
 public record Recoverability(List<String> parts) {
     /** Copies the list. */
@@ -28,7 +28,7 @@ public record Recoverability(List<String> parts) {
         return new Recoverability(List.of(marked(client, now, dates).split("\\*", -1)));
     }
 
-    /** All of it. */
+    /** The complete text. */
     public String text() {
         return String.join("", parts);
     }

@@ -5,14 +5,14 @@ import java.util.UUID;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The report of a rehearsal: a failover that was played through in a sandbox beside production.
+ * The report of a DR rehearsal: a failover test in a sandbox alongside production.
  *
  * @param id of the report's resource
  * @param node that held the sandbox
  * @param site that took over in it
  * @param started when, by that node's clock
  * @param seconds from the first step until the sandbox was gone
- * @param verdict what it says
+ * @param verdict the overall result
  * @param productionEpoch the cluster's epoch, which did not change
  * @param sandboxEpoch that the sandbox opened, in the namespace DRILL; absent when it opened none
  * @param sandboxLineage random; absent as before
@@ -21,7 +21,7 @@ import org.jspecify.annotations.Nullable;
  * @param steps what was done
  * @param clients all of them, critical ones first
  * @param samples the data pieces that were restored or checked
- * @param problems what a failover would have met; each names its thing
+ * @param problems what a failover would have encountered; each names the affected object
  * @param gaps what this rehearsal could not show, or what an operator should look at
  * @param productionUntouched promise, role and lineages of the node are what they were before, byte
  *     for byte
@@ -78,13 +78,13 @@ public record RehearsalView(
                 why);
     }
 
-    /** What a rehearsal says. */
+    /** The overall result of a rehearsal. */
     public enum Verdict {
-        /** Everything was shown, and all of it held. */
+        /** Everything was tested and passed. */
         PASSED,
-        /** All that was shown held; the gaps name the rest. */
+        /** Everything that was tested passed; the gaps list what was not tested. */
         GAPS,
-        /** A failover now would not have kept what is promised. */
+        /** A real failover would not have met its guarantees. */
         FAILED
     }
 
@@ -95,7 +95,7 @@ public record RehearsalView(
      * @param replication how replication to this site stood
      * @param resources in the resource DB
      * @param pieces rows in the copy of the catalog
-     * @param protectedPieces jobs that the record shows as DR_PROTECTED
+     * @param protectedPieces jobs that the cluster state shows as DR_PROTECTED
      * @param atRisk jobs that the loss ledger of a failover at that moment would have listed
      */
     public record Snapshot(

@@ -7,8 +7,8 @@ import java.util.UUID;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The request types of {@link NodeApi}. An {@code operation} is the caller's id of what it wants once: a
- * repeated request with the same id answers with the first one's result and does nothing again.
+ * The request types of {@link NodeApi}. An {@code operation} is a caller-chosen idempotency key: repeating a request with the same
+ * id returns the first result and has no further effect.
  */
 public final class Requests {
     private Requests() {}
@@ -29,7 +29,7 @@ public final class Requests {
         }
     }
 
-    /** Of one request: beyond it, a leader would be busy with nothing else for seconds. */
+    /** The maximum per request; more would occupy the leader for seconds. */
     public static final int MOST_CHANGES = 20_000;
 
     /**
@@ -69,17 +69,16 @@ public final class Requests {
     /**
      * A restore to be started.
      *
-     * @param piece what
+     * @param piece the backup to restore
      * @param targetClient name or id of the client whose agent writes it
      * @param targetPath folder there; the piece's paths are created below it. Or what a method is to make of a named
      *     source, as {@code postgres://copy}: of several, {@code from} names its folder, as {@code postgres:/orders}
      * @param from path below the piece's root: names in the target count from there; absent: the root
      * @param include paths below the piece's root; empty: everything
-     * @param overwrite what becomes of files that exist: {@code refuse} (a whole piece needs an empty target,
-     *     chosen paths need their names at its top to be free; the
-     *     default, also {@code false}), {@code never}, {@code older}, {@code changed} or {@code always} (also {@code
-     *     true})
-     * @param dryRun whether it is only told what would be done
+     * @param overwrite how to treat files that exist: {@code refuse} (a whole piece needs an empty target, chosen paths need their
+     *     names at its top to be free; the default, also {@code false}), {@code never}, {@code older}, {@code changed} or
+     *     {@code always} (also {@code true})
+     * @param dryRun whether to only report what would be done
      * @param numericOwners whether users and groups keep the numbers of the backup; absent: they go by name
      * @param operation as in {@link Backup}
      * @param grant lets the target's agent read another client's piece ({@code ReadGrants}), in base64url; absent
@@ -103,25 +102,25 @@ public final class Requests {
     }
 
     /**
-     * Which jobs.
+     * A job filter.
      *
      * @param client name or id; absent: all
      * @param state absent: all
-     * @param limit newest so many
+     * @param limit maximum number of jobs, newest first
      */
     public record JobFilter(@Nullable String client, JobView.@Nullable State state, int limit) {}
 
     /**
-     * Which data pieces.
+     * A filter for backups.
      *
      * @param client name or id; absent: all
-     * @param limit newest so many
+     * @param limit maximum number of backups, newest first
      * @param partial whether the catalogs that answer are enough; otherwise a silent one is an error
      * @param until only those that were backed up then or before, epoch microseconds; absent: all
      */
     public record PieceFilter(
             @Nullable String client, int limit, boolean partial, @Nullable Long until) {
-        /** In one answer, whatever the limit; who wants more asks again, until the oldest that he has. */
+        /** The maximum in one response. For more, repeat the call with {@code until} set to the oldest received. */
         public static final int MOST = 20_000;
 
         /** From the newest on. */
@@ -157,7 +156,7 @@ public final class Requests {
      * @param force although the active site was seen alive
      * @param operator who asks; the REST layer sets it from the certificate
      * @param reason why, for the audit
-     * @param operation id of this wish
+     * @param operation the idempotency key
      */
     public record Failover(
             boolean force, String operator, String reason, @Nullable UUID operation) {}
@@ -168,11 +167,10 @@ public final class Requests {
      * @param to {@code local} or {@code dr}
      * @param operator who asks; the REST layer sets it from the certificate
      * @param reason why, for the audit
-     * @param operation id of this wish
+     * @param operation the idempotency key
      * @param drainSeconds how long running jobs are waited for before they are checkpointed, 0 to
      *     {@value #MAX_DRAIN_SECONDS}; absent: 60
-     * @param barrierSeconds how long the other site may take to draw level, 1 to {@value
-     *     #MAX_BARRIER_SECONDS}; absent: 90
+     * @param barrierSeconds how long the other site may take to catch up, 1 to {@value #MAX_BARRIER_SECONDS}; absent: 90
      */
     public record Switchover(
             String to,
@@ -215,7 +213,7 @@ public final class Requests {
     public static final int MAX_BARRIER_SECONDS = 600;
 
     /**
-     * Whether the passive site may take over by itself.
+     * A request to enable or disable automatic failover.
      *
      * @param on whether it may
      * @param requires {@code metadata} or {@code protected-backups}; absent: as before
@@ -226,7 +224,7 @@ public final class Requests {
             boolean on, @Nullable String requires, String operator, String reason) {}
 
     /**
-     * What becomes of writes that cannot be PROTECTED.
+     * A request to set the policy for writes that cannot be PROTECTED.
      *
      * @param policy {@code availability} or {@code protection}
      * @param operator who asks; the REST layer sets it from the certificate
@@ -256,7 +254,7 @@ public final class Requests {
     public static final int MAX_SAMPLES = 100;
 
     /**
-     * One change of a returned site to be made here too.
+     * A request to apply one of a returned site's changes here.
      *
      * @param item id of the resource
      * @param oursVersion version of the resource here as it was seen; 0 when there was none
@@ -265,7 +263,7 @@ public final class Requests {
     public record Reapply(UUID item, long oursVersion, @Nullable String operator) {}
 
     /**
-     * The report of a return is dealt with.
+     * A request to sign off a reconciliation report.
      *
      * @param operator taken from the certificate
      * @param reason why, for the audit
@@ -277,7 +275,7 @@ public final class Requests {
             @Nullable Boolean dropRevocations) {}
 
     /**
-     * A storage changes its place.
+     * A request to fail a storage service over or back.
      *
      * @param device name or address of the storage's device
      * @param force although its own store answers
@@ -288,16 +286,16 @@ public final class Requests {
             String device, boolean force, @Nullable String operator, @Nullable String reason) {}
 
     /**
-     * Stores read themselves through.
+     * A request to verify the stores.
      *
-     * @param run of this verification: whoever asks again with it is told how far it is
+     * @param run the verification's id; repeat the request with it to get the progress
      * @param piece the data piece that is read alone, at every store that should have it; absent: whole stores
-     * @param heal whether what is damaged or gone is put back from the other site
+     * @param heal whether to repair damaged or missing data from the other site
      */
     public record Verify(UUID run, @Nullable UUID piece, boolean heal) {}
 
     /**
-     * Data pieces expire by name.
+     * A request to expire backups manually.
      *
      * @param pieces at most {@value #MAX_EXPIRING}
      * @param operator taken from the certificate
@@ -346,7 +344,7 @@ public final class Requests {
             @Nullable UUID operation) {}
 
     /**
-     * Data pieces and holds that were to end stay.
+     * A request to cancel pending expiries or hold releases.
      *
      * @param ids at most 1,000
      * @param operator who; taken from the certificate
@@ -369,7 +367,7 @@ public final class Requests {
     }
 
     /**
-     * The end of a legal hold.
+     * A request to release a legal hold.
      *
      * @param hold its id
      * @param operator taken from the certificate
@@ -378,7 +376,7 @@ public final class Requests {
     public record Release(UUID hold, @Nullable String operator, @Nullable String reason) {}
 
     /**
-     * The other site is declared lost.
+     * A request to declare the other site lost.
      *
      * @param site {@code local} or {@code dr}
      * @param operator taken from the certificate

@@ -4,7 +4,7 @@ import java.util.List;
 import java.util.UUID;
 import org.jspecify.annotations.Nullable;
 
-/** The resource DB, of which each node has a copy: the part of {@link NodeApi} about it. */
+/** The part of {@link NodeApi} for the resource DB (the configuration), which is replicated to every node. */
 public interface ResourceApi {
     /**
      * Resources, sorted by type and name.
@@ -31,13 +31,13 @@ public interface ResourceApi {
     @Route("DELETE /resources/{id}")
     Saved<UUID> deleteResource(UUID id);
 
-    /** What some changes would do, by the very rules that they would be carried out by. Changes nothing. */
+    /** Previews the impact of changes, using the same rules as applying them. Changes nothing. */
     @Route(value = "POST /resources/forecast", patience = Route.Patience.LONG)
     ForecastView forecast(Requests.Changes changes);
 
     /**
-     * Makes some changes, in their order. When one of them would be refused, none is made; where a node is lost in
-     * the midst, the first ones are, and the same changes can be sent again.
+     * Applies changes in order. If one would be refused, none is applied. If a node fails midway, a prefix is applied, and the
+     * request can be repeated.
      *
      * @return what was written, as stored
      */

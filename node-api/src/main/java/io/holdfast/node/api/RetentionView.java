@@ -4,7 +4,7 @@ import java.util.List;
 import java.util.UUID;
 
 /**
- * What retention decides now.
+ * The current retention decisions.
  *
  * @param policies by name
  * @param pieces by source, newest first

@@ -5,7 +5,7 @@ import java.lang.annotation.Retention;
 import java.lang.annotation.RetentionPolicy;
 import java.lang.annotation.Target;
 
-/** How a method of {@link NodeApi} is called over REST. A client is made of these; a controller serves each. */
+/** The REST route of a {@link NodeApi} method. The client is generated from these, and a controller serves each. */
 @Retention(RetentionPolicy.RUNTIME)
 @Target(ElementType.METHOD)
 public @interface Route {
@@ -19,7 +19,7 @@ public @interface Route {
     /** How long a client waits for the answer. */
     Patience patience() default Patience.USUAL;
 
-    /** How long. */
+    /** The timeout of a route. */
     enum Patience {
         /** 3 seconds: a node that is well answers at once. */
         QUICK,

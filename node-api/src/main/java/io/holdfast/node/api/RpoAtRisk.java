@@ -1,10 +1,9 @@
 package io.holdfast.node.api;
 
 /**
- * What a loss of the active site would cost now.
+ * The data that would be lost if the active site failed now.
  *
- * @param since when the oldest of it was acknowledged, or when the record said that the other site is
- *     away, whichever is earlier
+ * @param since when the oldest of it was acknowledged, or when the other site was recorded as unreachable, whichever is earlier
  * @param changes entries of the log that the other site is not known to have
  * @param bytes stored bytes of the data pieces that are not DR_PROTECTED
  */

@@ -4,15 +4,14 @@ import java.util.UUID;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The answer to a write: what was done, and how safe it is. The level is that of this
- * very entry of the log, and not of the cluster at the time.
+ * The response to a write: its result and protection level. The level applies to this log entry, not to the cluster as a whole.
  *
  * @param level PROTECTED or UNPROTECTED
  * @param rpoAtRisk when UNPROTECTED: what is at this site only
  * @param epoch in which it was written, as in {@code 3.dr}
  * @param lineage whose log it is in
  * @param index of its entry; of the newest, where several were written
- * @param result what is so now
+ * @param result the resulting value
  */
 public record Saved<T>(
         Level level,

@@ -4,10 +4,9 @@ import java.util.UUID;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The sealed beginning of a data piece. Only its client's keys and the recovery key open it; servers have
- * neither.
+ * The header of a data piece, with its encrypted key. Only the client's keys or the recovery key decrypt it; servers have neither.
  *
- * @param piece which
+ * @param piece the piece's id
  * @param header the PIECE frame ({@code FORMAT.md}), in base64
  * @param settings of a device's piece: all its frames, a {@code SettingsPiece} of {@code settings.proto} in base64; else absent
  */

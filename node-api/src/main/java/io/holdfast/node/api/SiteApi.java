@@ -4,9 +4,9 @@ import java.util.List;
 import java.util.UUID;
 import org.jspecify.annotations.Nullable;
 
-/** Which site is active, and how that changes: a part of {@link NodeApi}. */
+/** The part of {@link NodeApi} for failover, switchover and site management. */
 public interface SiteApi {
-    /** What a failover at this node would do. Changes nothing. */
+    /** Previews a failover at this node. Changes nothing. */
     @Route("GET /failover/preflight")
     PreflightView failoverPreflight();
 
@@ -18,13 +18,13 @@ public interface SiteApi {
     @Route("GET /failover/loss-ledger")
     LossLedgerView lossLedger();
 
-    /** Hands the cluster over to the other site without any loss. Both must be well. */
+    /** Switches over to the other site without data loss. Both sites must be healthy. */
     @Route(value = "POST /switchover", patience = Route.Patience.MOVE)
     SwitchoverView switchover(Requests.Switchover request);
 
     /**
-     * A failover or switchover that this node was asked for, while it answers that request; waits for
-     * nothing. One that was asked for with another id, or not here, is {@code NOT_FOUND}.
+     * Returns the progress of a failover or switchover whose request this node is serving, without waiting. {@code NOT_FOUND} for
+     * another id or node.
      */
     @Route(value = "GET /moves/{operation}", patience = Route.Patience.QUICK)
     MoveView move(UUID operation);
@@ -33,7 +33,7 @@ public interface SiteApi {
     @Route("POST /failover/automatic")
     Saved<StatusView> autoFailover(Requests.AutoFailover request);
 
-    /** Chooses what becomes of writes that cannot be PROTECTED. Binds no write of its own. */
+    /** Sets the policy for writes that cannot be PROTECTED. This write itself is exempt. */
     @Route("POST /ack-policy")
     Saved<StatusView> ackPolicy(Requests.ChooseAckPolicy request);
 
@@ -46,7 +46,7 @@ public interface SiteApi {
     Saved<String> changeSite(SiteChange request);
 
     /**
-     * A site that comes or goes.
+     * A request to add or remove a site.
      *
      * @param site {@code dr} or {@code witness}
      * @param hosts of its nodes, to add it; an empty list removes it
@@ -59,21 +59,21 @@ public interface SiteApi {
         }
     }
 
-    /** What became of a site that returned. */
+    /** Returns the reconciliation report of a returned site. */
     @Route("GET /reconcile")
     ReconcileView reconcileReport();
 
-    /** Makes one change of the returned site here too, unless ours has changed since it was seen. */
+    /** Applies one of the returned site's changes, unless the resource has changed here since it was reviewed. */
     @Route("POST /reconcile/apply")
     Saved<ReconcileView.Setting> reconcileApply(Requests.Reapply request);
 
-    /** Signs every report of a return: the way home is free. Harmless when repeated. */
+    /** Signs all reconciliation reports, which allows failback. Idempotent. */
     @Route("POST /reconcile/sign")
     Saved<ReconcileView> reconcileSign(Requests.Sign request);
 
     /**
-     * Plays a failover through in a sandbox at a node of the passive site, restores samples, and keeps
-     * the report in the resource DB; blocks until the sandbox is gone. Production is not touched.
+     * Rehearses a failover in a sandbox at a node of the passive site, restores samples, and keeps the report in the resource DB;
+     * blocks until the sandbox is gone. Production is not touched.
      */
     @Route(value = "POST /rehearsals", patience = Route.Patience.MOVE)
     RehearsalView rehearse(Requests.Rehearsal request);

@@ -5,7 +5,7 @@ import java.util.ArrayList;
 import java.util.List;
 
 /**
- * The nodes of a cluster, as its MBR lists them, but for storage nodes: no command is sent to those.
+ * The nodes in a cluster's MBR, except storage nodes, which accept no commands.
  *
  * @param revision 1 until a site is added or removed
  * @param nodes those of the local site first

@@ -4,24 +4,24 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * How the sites stand, by what a node heard of the others within the last seconds.
+ * The status of both sites, based on the reports that a node received in the last few seconds.
  *
- * @param name what people call the cluster
+ * @param name the cluster's display name
  * @param node that answers
  * @param site its site
  * @param now its time
- * @param epoch newest that it obeys
- * @param hasRecord whether it has the cluster's record
+ * @param epoch newest epoch that it has accepted
+ * @param hasRecord whether it has the cluster state
  * @param active the site that owns that epoch
  * @param passive the other one; without nodes in a cluster of one site
  * @param change by which the active site became so; absent when it always was, or this node has not read it yet
- * @param inSync whether the record says that the passive site acknowledges each write
+ * @param inSync whether the cluster state says that the passive site acknowledges each write
  * @param backupsAtRisk complete backups that are not at both sites
- * @param needsSignature whether the report of a return waits for it
- * @param automatic whether a witness lets the passive site take over by itself
- * @param abandoned whether the passive site was declared lost for good
+ * @param needsSignature whether a reconciliation report awaits a signature
+ * @param automatic whether a witness lets the passive site take over automatically
+ * @param abandoned whether the passive site was declared lost permanently
  * @param backedUp clients that are backed up at DR; 0 while local is active
- * @param waiting clients that wait for local
+ * @param waiting clients that are suspended until the local site is back
  */
 public record StandingView(
         String name,

@@ -9,15 +9,15 @@ import org.jspecify.annotations.Nullable;
 /**
  * The cluster as the answering node sees it.
  *
- * @param needs what needs somebody, the most urgent kinds first; empty when nothing does
+ * @param needs problems that need attention, most urgent first
  * @param cluster identity of the cluster
- * @param name what people call it
+ * @param name its display name
  * @param profile {@code p2-small}, {@code p2}
  * @param node id of the node that answers
  * @param site its site: {@code local} or {@code dr}
  * @param role its site's role: {@code ACTIVE}, {@code STANDBY}, {@code FENCED}, ...
  * @param mode {@code NORMAL} when the local site is active, {@code DR} when the DR site is
- * @param epoch newest epoch it obeys, as in {@code 1.local}
+ * @param epoch newest epoch it has accepted, as in {@code 1.local}
  * @param activeSite the site that owns that epoch
  * @param lineage the Raft group that holds MBR and resource DB
  * @param leader id of that group's leader, where known
@@ -25,9 +25,8 @@ import org.jspecify.annotations.Nullable;
  *     without another site
  * @param replicationSince since when
  * @param lastContact when the other site was last heard
- * @param ackPolicy {@code availability} or {@code protection}: what becomes of a write that cannot be
- *     PROTECTED
- * @param ackPolicyBinds whether it binds now: protection does not while the other site is lost
+ * @param ackPolicy {@code availability} or {@code protection}: how to treat a write that cannot be PROTECTED
+ * @param ackPolicyBinds whether it is enforced now; protection is not while the other site is lost
  * @param level PROTECTED when everything acknowledged is at both sites, data too; absent where the node that
  *     answers cannot know, because it does not lead
  * @param rpoAtRisk when UNPROTECTED: what is at the active site only
@@ -44,9 +43,9 @@ import org.jspecify.annotations.Nullable;
  * @param autoFailover {@code on} or {@code off}; absent in a cluster without a witness
  * @param autoFailoverRequires what it waits for: {@code metadata} or {@code protected-backups}; absent
  *     where there is no witness
- * @param notes what is not as on every day, and needs nobody, in sentences
- * @param alarms what the nodes refused, that only an attacker or a broken program does, since each
- *     was started; the newest first
+ * @param notes unusual conditions that need no action, in sentences
+ * @param alarms security alarms since each node's start (refused requests that indicate an attacker or a broken program), newest
+ *     first
  */
 public record StatusView(
         List<Need> needs,
@@ -92,19 +91,19 @@ public record StatusView(
         alarms = List.copyOf(alarms);
     }
 
-    /** Sentences that a person should read: those of the needs, then the notes. */
+    /** The problems, then the notes, as sentences. */
     @JsonProperty(value = "warnings", access = JsonProperty.Access.READ_ONLY)
     public List<String> warnings() {
         return Stream.concat(needs.stream().map(Need::what), notes.stream()).toList();
     }
 
     /**
-     * Something that needs somebody.
+     * A problem that needs attention.
      *
      * @param kind as in {@code missed-backup}
      * @param subject what it is about: {@code client db1}, {@code node d1}
      * @param what is the case, in a sentence without its full stop
-     * @param next the command to go on with
+     * @param next the command to run next
      */
     public record Need(String kind, String subject, String what, String next) {
         /** All of it in one line. */
@@ -114,7 +113,7 @@ public record StatusView(
     }
 
     /**
-     * What somebody did, once or again and again.
+     * A security alarm, with its number of occurrences.
      *
      * @param subject who: {@code client victim}, {@code node d1}
      * @param kind what, as in {@code wrong-identity}
@@ -133,7 +132,7 @@ public record StatusView(
      * @param reachable whether it answered
      * @param role its site's role as it says; {@code UNKNOWN} when it did not answer
      * @param leader whether it leads the lineage
-     * @param epoch newest epoch that it obeys
+     * @param epoch newest epoch that it has accepted
      * @param appliedIndex newest log entry applied there; -1 when unknown
      * @param lastContact when it was last heard
      * @param version of its program, when it was last heard
@@ -153,7 +152,7 @@ public record StatusView(
     /**
      * One chunk store.
      *
-     * @param site where it stands
+     * @param site the store's site
      * @param endpoint the storage media agent
      * @param reachable whether it answered
      * @param packBytes bytes in its packs; -1 when unknown
@@ -172,7 +171,7 @@ public record StatusView(
      * One catalog.
      *
      * @param name of its resource
-     * @param site where it stands
+     * @param site the catalog's site
      * @param endpoint that serves it
      * @param reachable whether it answered
      * @param pieces rows in it; -1 when unknown

@@ -2,23 +2,23 @@ package io.holdfast.node.api;
 
 import java.util.List;
 
-/** The chunk stores of both sites: a part of {@link NodeApi}. */
+/** The part of {@link NodeApi} for the chunk stores of both sites. */
 public interface StorageApi {
     /** The storages, and which site's stores their jobs use. Asks both stores and the catalogs. */
     @Route(value = "GET /storages", patience = Route.Patience.LONG)
     List<StorageView> storages();
 
-    /** From now on the other site's store is used in place of one that is lost. */
+    /** Redirects a lost storage service's jobs to the other site's store. */
     @Route(value = "POST /storages/failover", patience = Route.Patience.LONG)
     Saved<StorageView> storageFailover(Requests.StorageMove request);
 
-    /** A healed storage takes over again. Refused while it lacks a piece, or a job uses the other. */
+    /** Returns jobs to a repaired storage service. Refused while it lacks a piece or a job uses the other store. */
     @Route(value = "POST /storages/failback", patience = Route.Patience.LONG)
     Saved<StorageView> storageFailback(Requests.StorageMove request);
 
     /**
-     * Has the stores of both sites read themselves through, or says how far they are. They go on while they
-     * are asked at least once a minute.
+     * Starts verifying the stores of both sites, or returns the progress. Verification continues only while polled at least once a
+     * minute.
      */
     @Route(value = "POST /verifications", patience = Route.Patience.LONG)
     VerificationView verify(Requests.Verify request);

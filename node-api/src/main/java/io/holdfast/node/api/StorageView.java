@@ -5,7 +5,7 @@ import java.util.UUID;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A storage, and which site's store its jobs use (a storage can be lost while its site lives).
+ * A storage service, and which site's store its jobs use. A storage service can be lost while its site is up.
  *
  * @param device name of the device that it serves
  * @param storage its logical address
@@ -37,7 +37,7 @@ public record StorageView(
     /**
      * One store.
      *
-     * @param site where it stands
+     * @param site the store's site
      * @param endpoint where it is dialled
      * @param reachable whether it answers
      * @param chunks it holds; -1 when it does not answer

@@ -3,10 +3,10 @@ package io.holdfast.node.api;
 import org.jspecify.annotations.Nullable;
 
 /**
- * When a store is full, if it goes on growing as in the last four weeks.
+ * When a store will be full at the growth rate of the last four weeks.
  *
- * @param site where it stands
- * @param endpoint where it is dialled
+ * @param site the store's site
+ * @param endpoint its address
  * @param usedBytes what it holds; -1 when it does not answer
  * @param freeBytes of its file system; -1 when unknown
  * @param bytesPerDay its growth, less what was collected; absent when unknown

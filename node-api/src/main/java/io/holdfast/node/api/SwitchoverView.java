@@ -4,17 +4,17 @@ import java.util.List;
 import java.util.UUID;
 
 /**
- * A planned switchover that was done: nothing acknowledged was lost.
+ * The result of a completed switchover, which loses no acknowledged write.
  *
  * @param operation its id
  * @param steps in order
  * @param from the site that was active
  * @param to the site that is
- * @param previousEpoch that was sealed
- * @param epoch that was opened
+ * @param previousEpoch the epoch that ended
+ * @param epoch the new epoch
  * @param previousLineage the Raft group that was left
  * @param lineage the new one
- * @param rewritten each address in use, logical and as it is dialled from now on
+ * @param rewritten each address in use, logical and as resolved from now on
  * @param resumed names of clients whose backups are possible again
  * @param suspended the clients that are suspended, with the reason
  */

@@ -18,15 +18,15 @@ public record VerificationView(List<Store> stores) {
     /**
      * One store.
      *
-     * @param site where it stands
+     * @param site the store's site
      * @param endpoint where it is served
      * @param ended whether it has read all
      * @param chunks read so far
      * @param bytes of them
      * @param allBytes that there are to read; 0 when that is not known
      * @param found damaged or missing chunks that it met
-     * @param left of them, those that are not whole there now
-     * @param pieces data pieces that are not whole there, at most 1,000
+     * @param left of them, those that are not intact there now
+     * @param pieces data pieces that are not intact there, at most 1,000
      * @param problem why it does not answer, or ended early; absent when neither is the case
      */
     public record Store(
@@ -45,14 +45,14 @@ public record VerificationView(List<Store> stores) {
             pieces = List.copyOf(pieces);
         }
 
-        /** Whether it has read all that it was asked to, and everything is whole there now. */
+        /** Whether it has read all that it was asked to, and everything is intact there now. */
         public boolean whole() {
             return ended && problem == null && left == 0;
         }
     }
 
     /**
-     * A data piece that is not whole.
+     * A data piece that is not intact.
      *
      * @param piece its id
      * @param client whose it is

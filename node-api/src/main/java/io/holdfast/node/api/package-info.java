@@ -1,9 +1,8 @@
 /**
- * What a node can be asked: {@link io.holdfast.node.api.NodeApi} and the values that go in and come
- * out. The same values travel as JSON over REST and are printed by the {@code holdfast} command
- * with {@code --json}; field names are part of the published API.
+ * The public API of a node: {@link io.holdfast.node.api.NodeApi} with its request and response types. These types are the JSON of
+ * the REST API and of {@code holdfast --json}, so their field names are published.
  *
- * <p>Nothing here knows HTTP. Optional fields are {@code @Nullable} and absent from the JSON.
+ * <p>Nothing here depends on HTTP. Optional fields are {@code @Nullable} and absent from the JSON.
  */
 @NullMarked
 package io.holdfast.node.api;

@@ -20,7 +20,7 @@ public final class ApiJson {
 
     private ApiJson() {}
 
-    /** On one line. */
+    /** Serializes a value on one line. */
     public static String print(Object value) {
         try {
             return MAPPER.writeValueAsString(value);
@@ -29,7 +29,7 @@ public final class ApiJson {
         }
     }
 
-    /** Indented. */
+    /** Serializes a value with indentation. */
     public static String pretty(Object value) {
         try {
             return MAPPER.writerWithDefaultPrettyPrinter().writeValueAsString(value);

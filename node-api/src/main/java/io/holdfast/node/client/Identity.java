@@ -5,7 +5,7 @@ import java.security.cert.X509Certificate;
 import java.util.List;
 import java.util.UUID;
 
-/** Who asks a node: the holder of a certificate of the cluster. Asked at each call, since certificates are renewed. */
+/** A caller's certificate and key for requests to a node. Consulted on each call, since certificates are renewed. */
 public interface Identity {
     /** The cluster that the certificate names. */
     UUID cluster();

@@ -12,7 +12,7 @@ import java.util.List;
 import java.util.Optional;
 import java.util.stream.Stream;
 
-/** Reads the reports of rehearsals that the record keeps. Pure. */
+/** Parses the rehearsal reports stored in the cluster state. Pure. */
 public final class RehearsalReports {
     private RehearsalReports() {}
 

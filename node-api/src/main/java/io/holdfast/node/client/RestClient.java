@@ -37,8 +37,8 @@ import javax.net.ssl.SSLException;
 import org.jspecify.annotations.Nullable;
 
 /**
- * {@link NodeApi} of one node, asked over REST. A node that was not reached is {@code UNAVAILABLE}:
- * the request is certainly not done. A write whose answer did not come is {@code UNKNOWN}. Thread-safe.
+ * Calls one node's {@link NodeApi} over REST. An unreachable node yields {@code UNAVAILABLE}, meaning the request had no effect. A
+ * write without a response yields {@code UNKNOWN}. Thread-safe.
  */
 public final class RestClient {
     private static final String API = "/api/v1";
@@ -77,12 +77,12 @@ public final class RestClient {
         return new RestClient(pool, identity, node, Long.MAX_VALUE, "");
     }
 
-    /** The same, for which an answer of more bytes is as one that did not come. */
+    /** Returns a copy that treats responses above this size as lost. */
     public RestClient reading(long mostBytes) {
         return new RestClient(http, identity, node, mostBytes, session);
     }
 
-    /** The same for a portal, which asks for the data owner whose session this is. */
+    /** Returns a copy for a portal, which calls with this data owner's session. */
     public RestClient within(String ownersSession) {
         return new RestClient(http, identity, node, answerBytes, ownersSession);
     }
@@ -92,12 +92,12 @@ public final class RestClient {
         return node;
     }
 
-    /** Everything that the node can be asked, made of the {@link Route}s of its methods. */
+    /** Returns the node's API as a proxy built from the methods' {@link Route}s. */
     public NodeApi api() {
         return as(NodeApi.class);
     }
 
-    /** The same of any interface whose methods have routes. */
+    /** Returns such a proxy for any interface whose methods have routes. */
     public <T> T as(Class<T> api) {
         return api.cast(
                 Proxy.newProxyInstance(
@@ -138,7 +138,7 @@ public final class RestClient {
         };
     }
 
-    /** Whether the node is well. It may be busy: waits so long for its answer, once it is connected. */
+    /** Returns the node's health. Once connected, waits for the given time, since the node may be busy. */
     public HealthView health(Duration patience) {
         // A node that is DOWN answers 503 with the same body.
         HttpResponse<String> answer = send(request("/health", patience).GET().build(), false);

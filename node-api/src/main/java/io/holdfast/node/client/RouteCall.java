@@ -11,7 +11,7 @@ import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 
 /**
- * One call by a {@link Route}. Pure.
+ * The HTTP request for one call of a {@link Route}. Pure.
  *
  * @param method of HTTP
  * @param path below {@code /api/v1}, with its query

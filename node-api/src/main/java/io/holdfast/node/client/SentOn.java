@@ -2,7 +2,7 @@ package io.holdfast.node.client;
 
 import java.util.function.Supplier;
 
-/** Finds out whether a node has sent an operator's write on, and got an answer. For one call, in one thread. */
+/** Detects whether a node forwarded an operator's write and received a response. For one call, in one thread. */
 public final class SentOn {
     private static final ScopedValue<SentOn> CURRENT = ScopedValue.newInstance();
 

@@ -26,9 +26,8 @@ import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A request that changes something, as an operator has signed it with the key of its certificate. A node
- * that sends it on sends these very bytes, and whoever carries it out checks them: no node can make,
- * change or redirect an operator's request. What is signed is this text, each line ended by a line feed:
+ * A mutating request, signed with an operator's certificate key. Nodes forward the exact bytes and the executing node verifies
+ * them, so no node can forge, alter or redirect a request. The signed text is the following, each line ending in a line feed:
  *
  * <pre>
  * holdfast request 1
@@ -80,7 +79,7 @@ public final class SignedRequest implements Caller.Signed {
      *
      * @param identity of an operator
      * @param path with its query, as it will be sent
-     * @param operation of version 7; the same for the same wish
+     * @param operation of version 7; the same for a retry
      */
     public static SignedRequest sign(
             Identity identity,
@@ -271,7 +270,7 @@ public final class SignedRequest implements Caller.Signed {
         return chain;
     }
 
-    /** For people. */
+    /** A description for logs. */
     @Override
     public String toString() {
         return method + " " + path + ", operation " + operation;

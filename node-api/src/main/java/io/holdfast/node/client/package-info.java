@@ -1,7 +1,6 @@
 /**
- * Asks a node over REST. {@link io.holdfast.node.client.RestClient} makes a {@link io.holdfast.node.api.NodeApi} of an
- * HTTP client with mutual TLS and of the {@link io.holdfast.node.client.Identity} that signs changes. Needs the JDK and
- * Jackson, and no jar of the server.
+ * The REST client. {@link io.holdfast.node.client.RestClient} implements {@link io.holdfast.node.api.NodeApi} over mutual TLS and
+ * signs changes with an {@link io.holdfast.node.client.Identity}. Depends only on the JDK and Jackson, not on the server.
  */
 @NullMarked
 package io.holdfast.node.client;

@@ -23,9 +23,8 @@ import javax.sql.DataSource;
 import org.flywaydb.core.Flyway;
 
 /**
- * The statistics of one portal, in SQLite or MariaDB. A page of the feed and the cursor behind it are one transaction, and a job
- * is a row under its id: so each counts once, however often it is told and whenever the process dies. One thread writes; any may
- * read. All calls block.
+ * A portal's job statistics, in SQLite or MariaDB. A feed page and its cursor are stored in one transaction, and jobs are keyed by
+ * id, so each counts once despite redelivery or crashes. Single writer, concurrent readers; all calls block.
  */
 public final class JobStatsStore implements AutoCloseable {
     /** So many systems catch up one by one in any case. */
@@ -191,7 +190,7 @@ public final class JobStatsStore implements AutoCloseable {
         return read(tables::behind);
     }
 
-    /** Takes a page of one such system; with the last one it is level. */
+    /** Takes a page of one such system; with the last one it is up to date. */
     void catchUp(long system, FeedApi.Page page) {
         write(() -> {
             tables.stand(
@@ -207,7 +206,7 @@ public final class JobStatsStore implements AutoCloseable {
         for (FeedApi.Run run : runs) {
             @SuppressWarnings(
                     "EnumOrdinal") // its order is part of the feed, and JobStatsStoreContractTest
-                                   // holds it
+            // holds it
             int outcome = run.outcome().ordinal();
             if (tables.known(run.system(), run.day(), run.job(), outcome) == 0) {
                 tables.dropRun(run.system(), run.day(), run.job());

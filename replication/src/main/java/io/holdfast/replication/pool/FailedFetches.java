@@ -11,8 +11,8 @@ import java.util.Map;
 import java.util.Set;
 
 /**
- * The pieces whose share a member failed to fetch in the last attempt, and what they block. None holds up deletion: the member does not
- * say that it has its share, so everybody keeps all that they have of it. For one thread.
+ * The pieces whose share a member failed to fetch in the last attempt, and what they block. They do not block deletion: the member
+ * does not claim its share of them, so the others keep their copies. Not thread-safe.
  */
 final class FailedFetches {
     private static final String KEPT =
@@ -56,7 +56,7 @@ final class FailedFetches {
     }
 
     /**
-     * What came of a pass, for people; each sentence goes on from the member's name.
+     * What came of a pass, for display; each sentence goes on from the member's name.
      *
      * @param damage of backups that may not be whole
      * @param notes of pieces that nobody counts on
@@ -88,7 +88,7 @@ final class FailedFetches {
         note(piece, record.counts(piece) ? Kind.LOST : Kind.NOBODYS);
     }
 
-    /** Its client has no room here. */
+    /** Its client has no space here. */
     void putOff(PieceHeader piece) {
         if (!record.isRevoked(piece)) {
             note(piece, Kind.NO_ROOM);

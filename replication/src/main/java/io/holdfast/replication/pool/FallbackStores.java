@@ -21,9 +21,9 @@ import java.util.function.LongSupplier;
 import java.util.function.Supplier;
 
 /**
- * A chain of stores, each asked for the frames that those before it did not return. Whatever the map says: a chunk
- * may lie with a stand-in, or with its former owner. One that has failed is passed over for a while, so that a restore does not
- * wait for it at each chunk. Thread-safe.
+ * A chain of stores, each asked for the frames that those before it did not return. Ignores the pool map, since a chunk may be at a
+ * fallback member or former owner. A failed store is skipped for a while, so that a restore does not wait for it on every chunk.
+ * Thread-safe.
  */
 public final class FallbackStores implements FrameRepairer.RemoteStore {
     private static final long LEAST_PAUSE_NANOS = TimeUnit.SECONDS.toNanos(1);

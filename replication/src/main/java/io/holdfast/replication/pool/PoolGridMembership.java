@@ -18,8 +18,8 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * A member's place in the grid of its pool, for as long as the pool changes. The leader asks one member how far all are, and that
- * one has the question run at each of them. No backup and no restore waits for a grid, and a steady pool has none. Thread-safe.
+ * Keeps a member in its pool's compute grid while the pool is changing. The leader asks one member for overall progress, and that
+ * member queries the others. Backups and restores never wait for the grid, and a stable pool has none. Thread-safe.
  */
 public final class PoolGridMembership implements AutoCloseable {
     private static final Logger LOG = LoggerFactory.getLogger(PoolGridMembership.class);
@@ -47,7 +47,7 @@ public final class PoolGridMembership implements AutoCloseable {
         this.starter = starter;
     }
 
-    /** Starts, changes or ends the grid, as the record has the pool now. Those who leave are not in it. */
+    /** Starts, changes or ends the grid, as the cluster state has the pool now. Those who leave are not in it. */
     public synchronized void follow(Optional<PoolResource> pool) {
         Map<String, String> wanted = new TreeMap<>();
         pool.filter(one -> !closed && !one.state().equals("steady"))

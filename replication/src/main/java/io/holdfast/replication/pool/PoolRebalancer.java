@@ -38,12 +38,12 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Keeps one pool member in sync: it gets every piece of the others, with all nodes, and the chunks that the newest map assigns to it. It
- * fetches what it lacks, from the others or else from the other site, at a bounded rate. That is all there is to joining, to taking over
- * from one who leaves or is lost, and to coming back.
+ * Keeps one pool member in sync: it gets every piece of the others, with all nodes, and the chunks that the newest map assigns to
+ * it. Missing frames are fetched at a limited rate from other members, or else from the other site. This one mechanism handles
+ * joining, rejoining, and taking over from a leaving or lost member.
  *
- * <p>It never gives anything away. What is no longer its own goes with the garbage, once the owners have it ({@link
- * #beforeMark}). After a start, and with each new map, it looks at everything.
+ * <p>It only pulls. Chunks it no longer owns are garbage-collected once their owners have them ({@link #beforeMark}). It does a
+ * full scan after a start and for each new map.
  *
  * <p>Thread-safe. No thread runs before {@link #follow} has seen a pool.
  */
@@ -139,7 +139,7 @@ public final class PoolRebalancer implements PoolMembership, AutoCloseable {
         return stores;
     }
 
-    /** Where a mender finds frames: at the other members, then at the other site. */
+    /** Where the repairer finds frames: at the other members, then at the other site. */
     public FrameRepairer.RemoteStore sources() {
         return FallbackStores.forMending(this::others, far, this::isPooled);
     }
@@ -266,7 +266,7 @@ public final class PoolRebalancer implements PoolMembership, AutoCloseable {
                         && record.wordOn(piece) == PoolStateView.PieceStatus.VOUCHED;
     }
 
-    /** The PIECE frames of which it should have a share by now: those that the record names, and older ones that it has. */
+    /** The PIECE frames of which it should have a share by now: those that the cluster state names, and older ones that it has. */
     public Set<ChunkId> expected() {
         if (pool().filter(pool -> pool.map().nodes().contains(self)).isEmpty()) {
             return Set.of();
@@ -347,7 +347,7 @@ public final class PoolRebalancer implements PoolMembership, AutoCloseable {
                 || !record.counts(piece);
     }
 
-    /** From the others, or else from the other site. That it lacks chunks of a piece in arrears is no news. */
+    /** Fetches from other members, or else the other site. Missing chunks of a piece whose fetch failed are already known. */
     private RebalanceFetcher fetching(
             PoolResource pool, Predicate<PieceHeader> wanted, FrameSet seen, FailedFetches failed) {
         Consumer<PieceHeader> onLack =

@@ -37,7 +37,7 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.locks.LockSupport;
 import java.util.function.Supplier;
 
-/** The gRPC service Pool: what a member tells the others, and the leader. Changes nothing, and pins nothing. Thread-safe. */
+/** The read-only gRPC service Pool, which a member offers to other members and the leader. Pins nothing. Thread-safe. */
 public final class PoolService extends PoolGrpc.PoolImplBase {
     /** The roles to serve this to. */
     public static final Set<String> ROLES = Set.of(PeerIdentity.NODE, PeerIdentity.STORAGE);

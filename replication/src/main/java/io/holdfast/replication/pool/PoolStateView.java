@@ -38,16 +38,16 @@ public interface PoolStateView {
     /** The PIECE frames that its site was seen to have. */
     Set<ChunkId> proven();
 
-    /** These, and those of the backups that were made at its site and are not known to be at another. */
+    /** The {@code proven} frames, plus those of backups made at this site and not known to be at the other. */
     Set<ChunkId> stored();
 
     /** The PIECE frames that have expired at its site alone: that keeps them for as long as the other site is not seen to. */
     Set<ChunkId> spare();
 
-    /** False while its node starts: the record may then have a pool that it has not read of. */
+    /** False while its node starts: the cluster state may then have a pool that it has not read of. */
     boolean isRead();
 
-    /** Whether a whole piece is a backup. Where the record has forgotten its job, the catalogs are asked, and that blocks. */
+    /** Whether a whole piece is a backup. Where the cluster state has forgotten its job, the catalogs are asked, and that blocks. */
     PieceStatus wordOn(PieceHeader piece);
 
     /** Whether the piece's client was revoked after it had made it. */
@@ -61,7 +61,7 @@ public interface PoolStateView {
         return false;
     }
 
-    /** Of the PIECE frames that the record names: those of revoked clients that nobody can end, because of a lock or a hold. */
+    /** Of the PIECE frames that the cluster state names: those of revoked clients that nobody can end, because of a lock or a hold. */
     default Set<ChunkId> unendable() {
         return Set.of();
     }
@@ -73,7 +73,7 @@ public interface PoolStateView {
                 && wordOn(piece) != PieceStatus.NOBODYS;
     }
 
-    /** At whose cost a piece is fetched. A thief's flood has taken the room of his client's earlier backups, too: once it is given up, they count apart. */
+    /** The budget that a fetch is charged to. Once a compromised client's flood is expired, its earlier backups count separately. */
     default UUID payer(PieceHeader piece) {
         UUID client = piece.record().client();
         Map<ChunkId, UUID> givenUp = givenUp();
@@ -82,9 +82,9 @@ public interface PoolStateView {
                 : client;
     }
 
-    /** What is said of a piece. */
+    /** Whether a piece is known to be a backup. */
     enum PieceStatus {
-        /** The record knows its job, or a catalog lists it. */
+        /** The cluster state knows its job, or a catalog lists it. */
         VOUCHED,
         /** Neither does. It stays a root, since a catalog can lose rows; but members may have swept their shares of it. */
         NOBODYS,

@@ -29,11 +29,11 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * One pass in which a member fetches what it lacks: first the pieces that others have, with all their nodes; then its own
- * chunks below its pieces. What it finds or fetches is pinned until it is closed. For one thread.
+ * One pass in which a member fetches what it lacks: first the pieces that others have, with all their nodes; then its own chunks
+ * below its pieces. What it finds or fetches is pinned until it is closed. Not thread-safe.
  *
- * <p>A client may send to any member, so what is fetched for it takes its room here as if it had sent it. When it has none, its
- * pieces are put off, and those of the others go on.
+ * <p>A client may upload to any member, so fetched data is charged to its budget here. If that is exhausted, its pieces are
+ * deferred and those of other clients continue.
  */
 final class RebalanceFetcher implements AutoCloseable {
     private static final Logger LOG = LoggerFactory.getLogger(PoolRebalancer.class);
@@ -69,7 +69,7 @@ final class RebalanceFetcher implements AutoCloseable {
     private final ClientFrameScope.Frames frames;
     private final FailedFetches failed;
 
-    /** The payers that have no room here. */
+    /** The payers that have no space here. */
     private final Set<UUID> cramped = new HashSet<>();
 
     /** Of the client that it works for now. */
@@ -115,7 +115,7 @@ final class RebalanceFetcher implements AutoCloseable {
         try {
             return Optional.of(PieceHeader.parse(store.read(piece)));
         } catch (StoreException.Corrupt | StoreException.Missing e) {
-            return Optional.empty(); // swept; or known to be damaged from now on, and mended
+            return Optional.empty(); // swept; or known to be damaged from now on, and repaired
         }
     }
 
@@ -124,7 +124,7 @@ final class RebalanceFetcher implements AutoCloseable {
      *
      * @param all whether it is also asked for the nodes of pieces that are here. Only that finds one that was lost here: its
      *     parent does not say that it is no chunk of another member
-     * @return the pieces of clients that it has no room for
+     * @return the pieces of clients that it has no space for
      */
     List<ChunkId> pull(PoolMemberClient from, List<ChunkId> listed, boolean all)
             throws IOException {
@@ -230,7 +230,7 @@ final class RebalanceFetcher implements AutoCloseable {
                 });
     }
 
-    /** Fetches this member's frames below a piece. @return whether it has them all; else the piece is in arrears */
+    /** Fetches this member's frames below a piece. @return whether it has them all; else the piece counts as failed */
     boolean complete(PieceHeader piece) throws IOException {
         long before = lacking;
         if (!inRoom(piece, () -> fetchBelow(piece))) {
@@ -254,7 +254,7 @@ final class RebalanceFetcher implements AutoCloseable {
         void run() throws IOException;
     }
 
-    /** Works at the cost of a piece's client. @return false when that has no room, now or earlier in this pass */
+    /** Works at the cost of a piece's client. @return false when that has no space, now or earlier in this pass */
     private boolean inRoom(PieceHeader piece, Work work) throws IOException {
         UUID client = supply.payer(piece);
         if (cramped.contains(client)) {

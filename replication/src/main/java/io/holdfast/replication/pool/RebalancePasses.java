@@ -30,16 +30,16 @@ import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** The passes of a {@link PoolRebalancer}, and what one remembers for the next: how far the others' pieces were listed, and which are in arrears. For one thread. */
+/** Runs a {@link PoolRebalancer}'s passes, and keeps listing positions and failed fetches between them. Not thread-safe. */
 final class RebalancePasses {
     private static final Logger LOG = LoggerFactory.getLogger(PoolRebalancer.class);
 
-    /** A client can keep a piece in arrears for ever. So after a long try, there is none for so many times as long. */
+    /** A client can make a fetch fail forever, so a long attempt is followed by a pause this many times as long. */
     static final int RESTS = 4;
 
     private static final Duration LONG_TRY = Duration.ofSeconds(1);
 
-    /** So often the record is searched for pieces that no member has. */
+    /** So often the cluster state is searched for pieces that no member has. */
     private static final Duration PROVE_EVERY = Duration.ofMinutes(1);
 
     /** Nodes below which this member has its share. */
@@ -60,7 +60,7 @@ final class RebalancePasses {
     private @Nullable FailedFetches lastTry;
     private long nextTry;
 
-    /** Whether this pass tries the pieces in arrears again. */
+    /** Whether this pass retries the failed pieces. */
     private boolean trying;
 
     /** The time that they have taken of it. */
@@ -99,7 +99,7 @@ final class RebalancePasses {
         return pool.state().equals("steady");
     }
 
-    /** Begins a pass. @return where it notes its arrears; with those of the last try, unless another one is due */
+    /** Begins a pass. @return where it notes its failures; with those of the last try, unless another one is due */
     FailedFetches begin(PoolResource pool, Instant now) {
         FailedFetches last = lastTry;
         trying = last == null || !isSteady(pool) || nanos.getAsLong() - nextTry >= 0;
@@ -307,7 +307,7 @@ final class RebalancePasses {
         }
     }
 
-    /** Completes the pieces that have come since, those that were not wanted then, and those in arrears when that is due. */
+    /** Completes the pieces that have come since, those that were not wanted then, and those that failed, when that is due. */
     private RebalanceResult walk(
             PoolResource pool,
             RebalanceResult before,

@@ -30,12 +30,12 @@ record RebalanceResult(
                 of, LogPosition.START, Set.of(), false, 0, why, FailedFetches.Summary.NONE);
     }
 
-    /** Whether the next pass must look at everything. Else it tries the pieces in arrears again, and no others. */
+    /** Whether the next pass must scan everything. Otherwise it only retries the failed pieces. */
     boolean isToRepeat() {
         return !problem.isEmpty() || arrears.barsChange();
     }
 
-    /** What is left to do, for people. */
+    /** What is left to do, for display. */
     List<String> trouble() {
         return Stream.concat(hurts().stream(), arrears.notes().stream()).toList();
     }

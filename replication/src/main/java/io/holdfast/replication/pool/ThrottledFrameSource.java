@@ -11,7 +11,7 @@ import java.util.function.Consumer;
 import java.util.function.LongPredicate;
 
 /**
- * The rate-limited source of frames for one pass. It ends when the pool is another one.
+ * The rate-limited source of frames for one pass. It stops when the pool changes.
  *
  * @param rest waits for so many nanoseconds; false when the storage stops
  */

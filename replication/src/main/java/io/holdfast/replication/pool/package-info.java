@@ -1,6 +1,6 @@
 /**
- * A member of a pool of storages: how it gets its share from the others, and what it tells them. How a pool is sent to, and
- * takes a piece, stands in {@code io.holdfast.storage.service}.
+ * Rebalancing within a storage pool; start at {@code PoolRebalancer}. Uploads to a pool are in {@code io.holdfast.storage.client},
+ * and commits in {@code io.holdfast.storage.service}.
  */
 @NullMarked
 package io.holdfast.replication.pool;

@@ -37,8 +37,8 @@ import org.apache.ratis.util.MD5FileUtil;
 import org.jspecify.annotations.Nullable;
 
 /**
- * {@link ClusterState} as Ratis sees it: one for each lineage. Apply, snapshot and reload run on the
- * updater thread of Ratis; the view may be read from any thread.
+ * The Ratis state machine for {@link ClusterState}, one per lineage. Apply, snapshot and reload run on the updater thread of Ratis;
+ * the view may be read from any thread.
  *
  * <p>Ratis logs and skips an apply that fails in its future, and keeps a process alive whose group
  * has closed itself. Neither may happen here: both are fatal ({@link RaftHost}).

@@ -31,7 +31,7 @@ import org.apache.ratis.thirdparty.io.netty.handler.ssl.SslContext;
 import org.jspecify.annotations.Nullable;
 
 /**
- * gRPC as Ratis has it, with a leader that tells each follower of a commit at once.
+ * Ratis' gRPC transport, modified so that the leader notifies followers of each commit immediately.
  *
  * <p>A follower applies an entry, and can acknowledge it to the other site, when it hears that it is
  * committed. Ratis (3.3.0) tells that with the next entry or heartbeat; the entry may be one that it logs
@@ -39,10 +39,9 @@ import org.jspecify.annotations.Nullable;
  * hears. That entry is switched off ({@link RaftHost}). Its appenders wake when something was committed,
  * find nothing to append, and send nothing: here they send an empty request, once for each commit.
  *
- * <p>It names the entry before it, like every request with entries does, also while others are under way:
- * a stream keeps their order, so the follower has that entry by then. It may not have flushed it, and then
- * passes the news over: it is told once more when it has answered that it has. Ratis makes this by its
- * class name.
+ * <p>Like any append, the empty request names the preceding entry, even while others are in flight; the stream preserves order, so
+ * the follower has that entry by then. If it has not flushed it yet, it ignores the commit, and is notified again after
+ * acknowledging. Ratis instantiates this class by name.
  */
 public final class EagerCommitGrpc implements RpcType {
     /** The parameter with this member's own {@link TlsMaterial}. */

@@ -4,7 +4,7 @@ import io.holdfast.replication.proto.site.v1.LineageSpec;
 import io.holdfast.standard.Endpoint;
 import io.holdfast.transport.wire.WireCodec;
 
-/** Lineages to and from {@code site.proto}. */
+/** Converts lineages to and from {@code site.proto}. */
 public final class LineageProtoCodec {
     private LineageProtoCodec() {}
 

@@ -16,10 +16,7 @@ import org.apache.ratis.protocol.SetConfigurationRequest;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/**
- * Changes who belongs to a lineage and who leads it. Thread-safe; every call blocks. {@link RaftHost} says
- * what callers may expect.
- */
+/** Changes a lineage's members and leader. Thread-safe; calls block. The contracts are documented in {@link RaftHost}. */
 final class MembershipChanger {
     private static final Logger LOG = LoggerFactory.getLogger(RaftHost.class);
 

@@ -33,7 +33,7 @@ final class RaftConnectionLimits implements ProtocolNegotiator {
         this.tls = InternalProtocolNegotiators.serverTls(context);
     }
 
-    /** Ratis' TLS for who dials, with the bound of every other channel: a thief may have taken a member's address. */
+    /** Ratis' client-side TLS, with the same limit as other channels: an attacker may have taken over a member's address. */
     static SslContext dialling(GrpcTlsConfig config) {
         try {
             return GrpcSslContexts.configure(SslContextBuilder.forClient())

@@ -7,7 +7,7 @@ import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 
-/** The file that says with which members a lineage was opened: message LineageSpec of site.proto. */
+/** The file that stores a lineage's initial members, as message LineageSpec of site.proto. */
 final class RaftGroupFile {
     private RaftGroupFile() {}
 

@@ -387,7 +387,7 @@ public final class RaftHost implements AutoCloseable {
                 () -> unchecked(() -> leaderCalls.write(lineage, message)), ratis.callers());
     }
 
-    /** What is applied here, however old. @throws SubmitException.Unavailable when not open */
+    /** The locally applied state, possibly stale. @throws SubmitException.Unavailable when not open */
     public ClusterState state(UUID lineage) throws SubmitException.Unavailable {
         return view(lineage).state();
     }
@@ -424,8 +424,8 @@ public final class RaftHost implements AutoCloseable {
     }
 
     /**
-     * A state that holds everything answered before this call, wherever. Fails with {@link
-     * SubmitException.Unavailable} when nobody leads.
+     * Returns a state that includes every write acknowledged before this call, on any node. Fails with
+     * {@link SubmitException.Unavailable} when nobody leads.
      */
     public CompletableFuture<ClusterState> readLinearizable(UUID lineage) {
         return CompletableFuture.supplyAsync(
@@ -469,8 +469,8 @@ public final class RaftHost implements AutoCloseable {
     }
 
     /**
-     * Plants a state into a new lineage, in pieces, and opens its epoch, in one visible step. Blocks;
-     * may be repeated when its outcome is unknown.
+     * Writes a state into a new lineage, in parts, and opens its epoch, in one visible step. Blocks; may be repeated when its
+     * outcome is unknown.
      *
      * @param lineage open, without state; this node need not lead it
      * @throws RefusedException when the lineage has a state already, or the epoch is not higher
@@ -617,7 +617,7 @@ public final class RaftHost implements AutoCloseable {
         }
     }
 
-    /** Stops the server. Harmless when repeated. */
+    /** Stops the server. Idempotent. */
     @Override
     public void close() {
         if (!closed.compareAndSet(false, true)) {

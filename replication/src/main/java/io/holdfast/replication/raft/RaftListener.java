@@ -18,8 +18,8 @@ public interface RaftListener {
     default void applied(UUID lineage, long term, long index, ClusterState state) {}
 
     /**
-     * What one entry has changed; after {@link #applied}. Not told of what an installed snapshot or a seed brings.
-     * After a start, the newest entries are applied once more, and told of again.
+     * Reports one entry's changes, after {@link #applied}. Not called for installed snapshots or seeds. After a restart, the newest
+     * entries are reapplied and reported again.
      *
      * @param state after the entry
      * @param timeMicros leader's time of the entry, epoch microseconds
@@ -27,7 +27,7 @@ public interface RaftListener {
     default void changed(
             UUID lineage, ClusterState state, long timeMicros, List<StateChangeEvent> events) {}
 
-    /** Somebody leads now, or (empty) nobody does as far as this node knows. */
+    /** The leader has changed; empty if none is known. */
     default void leaderChanged(UUID lineage, Optional<String> nodeId, long term) {}
 
     /** This node leads and has applied everything from earlier terms: leader's work may start. */
@@ -39,6 +39,6 @@ public interface RaftListener {
     /** Nobody has led for the time of {@code no-leader}; repeated while it lasts. */
     default void noLeader(UUID lineage) {}
 
-    /** The members are others now. */
+    /** The membership has changed. */
     default void membersChanged(UUID lineage) {}
 }

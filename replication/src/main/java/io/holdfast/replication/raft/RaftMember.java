@@ -12,7 +12,7 @@ import java.util.UUID;
  * @param incarnation of its Raft storage, see {@link StorageIncarnation}
  * @param raft where its Raft server listens
  * @param voter whether it votes; otherwise it is a listener: it receives the log and never leads
- * @param priority the higher, the rather it leads; 0 for voters of the passive site
+ * @param priority higher values are preferred as leader; 0 for voters of the passive site
  */
 public record RaftMember(
         String nodeId, UUID incarnation, Endpoint raft, boolean voter, int priority) {

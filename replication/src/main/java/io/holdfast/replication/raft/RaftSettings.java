@@ -3,7 +3,7 @@ package io.holdfast.replication.raft;
 import java.time.Duration;
 
 /**
- * How a {@link RaftHost} behaves in time and space.
+ * The timeouts and size limits of a {@link RaftHost}.
  *
  * @param electionMin a follower that hears nothing for this long (to {@code electionMax}, at random)
  *     stands for election; at least ten times the round trip between the sites

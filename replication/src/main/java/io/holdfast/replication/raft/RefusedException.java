@@ -2,7 +2,7 @@ package io.holdfast.replication.raft;
 
 import io.holdfast.replication.state.CommandReply;
 
-/** The state machine refused a command: certainly not done. */
+/** The state machine rejected a command, which had no effect. */
 public final class RefusedException extends Exception {
 
     /** Carries the refusal. */

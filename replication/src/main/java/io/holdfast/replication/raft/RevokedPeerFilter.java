@@ -23,9 +23,8 @@ import org.apache.ratis.thirdparty.io.grpc.Status;
 import org.apache.ratis.thirdparty.io.grpc.netty.NettyServerBuilder;
 
 /**
- * Ends the calls of members whose certificate was revoked after they had connected. New connections are
- * refused in the handshake, which may not take long, nor be begun by too many; {@link EagerCommitGrpc} leaves those that this member has
- * opened.
+ * Terminates the calls of members whose certificate was revoked after they connected. New connections are refused in the handshake,
+ * which is limited in time and concurrency. {@link EagerCommitGrpc} handles outgoing connections.
  */
 record RevokedPeerFilter(TlsMaterial tls, GrpcTlsConfig config)
         implements GrpcServices.Customizer, ServerInterceptor {

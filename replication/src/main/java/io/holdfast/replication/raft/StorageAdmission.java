@@ -9,10 +9,9 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Whether a node's Raft storage may be read by a promotion: a new one may lack what the
- * lost one had acknowledged, until a leader counts its acknowledgements or it leads itself. The file {@code
- * unadmitted} in the folder of a {@link RaftHost} says that it may not; it is made with the folder, and goes
- * with the admission. A folder of an older program has none. Thread-safe.
+ * Tracks whether a promotion may read this node's Raft storage. A new storage may lack entries that its lost predecessor
+ * acknowledged, until a leader counts its acknowledgements or it becomes leader. Until then, the file {@code unadmitted}, created
+ * with the {@link RaftHost} folder, exists. Folders of older releases have none. Thread-safe.
  */
 public final class StorageAdmission {
     private static final Logger LOG = LoggerFactory.getLogger(StorageAdmission.class);

@@ -2,7 +2,7 @@ package io.holdfast.replication.raft;
 
 import java.io.IOException;
 
-/** A command, or a read, got no answer of the state machine. */
+/** A command or read received no reply from the state machine. */
 public abstract sealed class SubmitException extends IOException {
     private SubmitException(String message, @org.jspecify.annotations.Nullable Throwable cause) {
         super(message, cause);

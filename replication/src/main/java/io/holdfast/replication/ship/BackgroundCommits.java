@@ -25,12 +25,12 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Keeps shipping from waiting for a commit with a long proof. A pool walks the whole manifest for each commit, and a client makes that as
- * large as it likes; a single store may have to read it from a bucket. So a commit that takes long goes on beside the log, and until it
- * has ended no other one of that client begins. Nor may many that end just in time hold the log: in the long run it waits for one client
- * at a pool for a quarter of its time.
+ * Runs slow commits in the background so that they do not stall replication. A pool walks the whole manifest for each commit, and
+ * the client controls its size; a single store may have to read it from a bucket. While a client has a background commit, none of
+ * its others starts. Commits that finish just in time are limited too: at a pool, one client gets at most a quarter of the
+ * shipper's time in the long run.
  *
- * <p>Only the shipper's thread comes here.
+ * <p>Confined to the shipper's thread.
  */
 final class BackgroundCommits {
     private static final Logger log = LoggerFactory.getLogger(FrameShipper.class);

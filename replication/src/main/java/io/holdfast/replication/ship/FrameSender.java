@@ -24,9 +24,9 @@ import org.slf4j.LoggerFactory;
 import org.slf4j.event.Level;
 
 /**
- * Sends frames over one connection of a {@link FrameShipper}: asks what the peer lacks, sends that, commits pieces, and
- * notes each outcome in the shipper's book. Between any two frames the {@link PriorityShipper} may take its turn. The shipper
- * says when; only its thread comes here.
+ * Sends frames over one connection of a {@link FrameShipper}: queries what the peer lacks, sends it, commits pieces, and records
+ * each outcome in the progress tracker. The {@link PriorityShipper} may run between any two frames. Confined to the shipper's
+ * thread.
  */
 final class FrameSender implements PriorityShipper.PeerLink {
     private static final Logger log = LoggerFactory.getLogger(FrameShipper.class);

@@ -36,13 +36,11 @@ import org.slf4j.LoggerFactory;
 /**
  * Replicates the frames of a local store to a peer's storage, in log order, while jobs still run.
  *
- * <p>A thread of its own follows the durable end of the local log. It offers ids in batches, sends
- * what the peer lacks, and at each PIECE frame waits until all before it is durable there and commits
- * the piece: the peer proves the manifest itself, and is given what it then names as lacking. What
- * the peer says it lacks is the truth; the cursor only spares offers. A peer store of another
- * incarnation is begun from the start. Whoever has stolen the peer's certificate can say for a while, in its place, that
- * nothing is missing, or that a higher epoch is obeyed: so pieces that are {@linkplain #expect expected} there are asked for
- * again, and so is the epoch.
+ * <p>A dedicated thread tails the durable log. It offers ids in batches and sends those that the peer lacks. At each PIECE frame it
+ * waits until all earlier frames are durable at the peer, then commits; the peer verifies the manifest and is sent whatever it
+ * reports missing. The peer's answer is authoritative; the cursor only saves offers. A new incarnation of the peer's store is
+ * shipped from the start. An attacker with the peer's certificate could temporarily claim that nothing is missing or that the epoch
+ * is higher, so {@linkplain #expect expected} pieces and the epoch are rechecked.
  *
  * <p>Every frame is verified when it is read. A damaged one is named in {@link #status}, does not hold
  * up others, and keeps the pieces that need it unshipped; both are tried again later, because a store
@@ -65,7 +63,7 @@ public final class FrameShipper implements AutoCloseable {
     /** A backlog is long from so many times what may be in flight: a gigabyte. */
     private static final int LONG_BACKLOG = 32;
 
-    /** Which pieces get the peer's room where it does not take all. */
+    /** The priority of a piece when the peer lacks space for all. */
     public enum Claim {
         FIRST,
 
@@ -122,7 +120,7 @@ public final class FrameShipper implements AutoCloseable {
      * A shipper, not started.
      *
      * @param local the store to follow
-     * @param peerName the peer's address, for people
+     * @param peerName the peer's address, for display
      * @param peer a storage or a pool; its channels stay the caller's
      * @param epoch this site's epoch, asked for every call
      * @param cursorFolder where the cursor is kept
@@ -171,12 +169,12 @@ public final class FrameShipper implements AutoCloseable {
         return this;
     }
 
-    /** Stops sending after the frames under way. */
+    /** Stops sending after the frames in progress. */
     public void pause() {
         change(() -> paused = true);
     }
 
-    /** Says whether nothing new is expected: then the log is looked at, and the peer asked, seldom. Wakes the shipper. */
+    /** Sets idle mode, in which the log and the peer are polled rarely. Wakes the shipper. */
     public void calm(boolean isCalm) {
         change(() -> calm = isCalm);
     }
@@ -187,15 +185,15 @@ public final class FrameShipper implements AutoCloseable {
     }
 
     /**
-     * Says which pieces the peer should have by now and is not known to have. Of these, it is given what it lacks, also
-     * where the cursor says that it has everything; and they overtake a long backlog ({@link PriorityShipper}). Asked for in the
-     * shipper's thread, oldest first.
+     * Sets which pieces the peer should have by now and is not known to have. Of these, it is given what it lacks, also where the
+     * cursor says that it has everything; and they overtake a long backlog ({@link PriorityShipper}). Asked for in the shipper's
+     * thread, oldest first.
      */
     public void expect(Supplier<List<ChunkId>> pieces) {
         expected = pieces;
     }
 
-    /** Says which of all pieces go ahead of a log that does not fit at the peer. Asked anew at each look, in the shipper's thread. */
+    /** Sets which of all pieces go ahead of a log that does not fit at the peer. Asked anew at each look, in the shipper's thread. */
     public void owes(Supplier<Function<PieceHeader, Claim>> pieces) {
         claims = pieces;
     }
@@ -205,12 +203,12 @@ public final class FrameShipper implements AutoCloseable {
         revokedLately = oneWasRevoked;
     }
 
-    /** Says which PIECE frames are not offered: the other members of a pool would not send their parts of them. */
+    /** Sets which PIECE frames are not offered: the other members of a pool would not send their parts of them. */
     public void skip(Predicate<ChunkId> pieces) {
         skipped = pieces;
     }
 
-    /** How far the peer is. */
+    /** The replication state and lag. */
     public ShipStatus status() {
         LogPosition position = book.position();
         LogPosition end = local.durableEnd();
@@ -239,7 +237,7 @@ public final class FrameShipper implements AutoCloseable {
         }
     }
 
-    /** What other nodes are told. Costs the same however much is not yet shipped. */
+    /** The report for other nodes. Its cost is independent of the backlog. */
     public ShipReport report() {
         return ShipReport.of(meter.now(), book.damageList());
     }
@@ -269,7 +267,7 @@ public final class FrameShipper implements AutoCloseable {
         return lagFrames == 0 ? ShipStatus.State.CAUGHT_UP : ShipStatus.State.SHIPPING;
     }
 
-    /** Stops; calls under way are cut. The local store and the channel stay the caller's. */
+    /** Stops; calls in progress are cut. The local store and the channel stay the caller's. */
     @Override
     public void close() {
         change(() -> closed = true);
@@ -663,7 +661,7 @@ public final class FrameShipper implements AutoCloseable {
         }
     }
 
-    /** For people. */
+    /** A description for logs. */
     @Override
     public String toString() {
         return "Shipper[to " + peerName + " at " + book.position() + "]";

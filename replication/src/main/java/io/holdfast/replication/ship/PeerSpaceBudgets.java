@@ -12,12 +12,12 @@ import java.util.UUID;
 import java.util.function.LongSupplier;
 
 /**
- * Applies the rule for {@link FreeSpace} to the other site's store, which may be the smaller one, and cannot tell whose frames it gets.
- * The log's order knows no clients, so it has one {@link ClientBudget}; and it stays out of the last tenth unless that covers all of the
- * backlog. While it waits, complete backups go on ({@link PriorityShipper}), each from a budget of its client.
+ * Applies the {@link FreeSpace} rule to the other site's store, which may be smaller and cannot attribute frames to clients.
+ * Shipping in log order has one {@link ClientBudget} for all clients, and uses the last tenth of the space only if the whole
+ * backlog fits. While it waits, the {@link PriorityShipper} sends complete backups from per-client budgets.
  *
- * <p>A pool counts as its fullest member, since a client can choose chunks that all go to that one. The budgets begin anew with
- * the process. Only the shipper's thread comes here, but for {@link #complaint}.
+ * <p>A pool counts as its fullest member, since a client can choose chunks that all go to that one. The budgets reset on restart.
+ * Confined to the shipper's thread, except for {@link #complaint}.
  */
 final class PeerSpaceBudgets {
     /** Stands for the log's order, where a client is asked for. */
@@ -105,7 +105,7 @@ final class PeerSpaceBudgets {
         complaint = "";
     }
 
-    /** Why the log's order waits, for people; empty while it does not. */
+    /** Why the log's order waits, for display; empty while it does not. */
     String complaint() {
         return complaint;
     }

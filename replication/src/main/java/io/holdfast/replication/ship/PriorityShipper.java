@@ -27,20 +27,19 @@ import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Ships complete backups ahead of a long backlog. One client can write more in an hour than the line carries in a week,
- * and in the order of the log everybody's backups would wait behind that, also after the client was revoked.
+ * Ships complete backups ahead of a long backlog. One client can write more in an hour than the WAN link carries in a week; in log
+ * order, all other backups would wait behind it, even after the client was revoked.
  *
- * <p>A piece that is expected at two looks in a row is sent from its root down, as far as the peer lacks it. The log
- * keeps half of the time. In the other half the oldest piece of each client takes part, and the one that has had the least
- * time goes first: a small backup is through at once, however large the others are. What cannot be read here is left to
- * the log's order, which names it.
+ * <p>A piece that is expected in two consecutive checks is sent top-down, skipping what the peer has. Log order keeps half of the
+ * time. The other half is shared among each client's oldest piece, least served first, so small backups finish quickly. Unreadable
+ * frames are left to log-order shipping, which reports them.
  *
- * <p>While the rest of the log does not fit at the peer, all pieces in it take part ({@link UnshippedPieces}), and the log waits for them: what it
- * sends first may be one client's flood, and the peer may never get that room back. So it is with any long backlog after a client was
- * revoked. Such a client's pieces come last, and take no more room than the log's order may.
+ * <p>If the backlog does not fit at the peer, all its pieces take part ({@link UnshippedPieces}) and log order waits, since it
+ * might fill the peer permanently with one client's flood. The same applies to any long backlog after a revocation. A revoked
+ * client's pieces go last, within the space limit of log order.
  *
- * <p>Outlives the connections of its {@link FrameShipper}; only that thread comes here. Memory: a few bits for each frame
- * that waits, or that was sent since the backlog began.
+ * <p>Outlives the connections of its {@link FrameShipper}; confined to its thread. Memory: a few bits for each frame that waits, or
+ * that was sent since the backlog began.
  */
 final class PriorityShipper {
     private static final int OFFERED_AT_ONCE = 1_024;
@@ -102,7 +101,7 @@ final class PriorityShipper {
         /** Whether it has room only where the log's order has. */
         boolean isLast;
 
-        /** Until the next look: its client has no room at the peer or a slow commit, or other members have to send the rest. */
+        /** Until the next look: its client has no space at the peer or a slow commit, or other members have to send the rest. */
         boolean waits;
 
         /** Whether that is for room. */
@@ -311,7 +310,7 @@ final class PriorityShipper {
         line.settle();
     }
 
-    /** False when the piece's client has no room for it. */
+    /** False when the piece's client has no space for it. */
     private boolean send(Piece piece, ChunkId id, PeerLink line) throws IOException {
         byte[] frame = local.read(id);
         UUID payer = piece.isLast ? PeerSpaceBudgets.LOG : Objects.requireNonNull(piece.client);

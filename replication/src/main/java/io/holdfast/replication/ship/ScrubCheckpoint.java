@@ -12,7 +12,7 @@ import java.util.UUID;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
-/** The file that records a scrub's progress. Lost or damaged, it costs one reading of the store more. */
+/** The file that records a scrub's progress. Losing it costs one extra pass over the store. */
 final class ScrubCheckpoint {
     private static final Pattern FORM =
             Pattern.compile(
@@ -32,7 +32,7 @@ final class ScrubCheckpoint {
      * @param at what is before it in the log has been read in this round
      * @param began when this round began or, at the log's start, shall begin
      * @param through when the round before ended
-     * @param wasLevel whether the store has ever had all that the record proves
+     * @param wasLevel whether the store has ever had all that the cluster state proves
      */
     record Mark(LogPosition at, Instant began, Instant through, boolean wasLevel) {
         static final Mark NONE = new Mark(LogPosition.START, Instant.EPOCH, Instant.EPOCH, false);

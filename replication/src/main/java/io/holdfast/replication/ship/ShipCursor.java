@@ -13,9 +13,8 @@ import java.util.regex.Pattern;
 import java.util.zip.CRC32C;
 
 /**
- * How far a store has been shipped to another, on disk: one file for each pair of incarnations. It is
- * a shortcut only: what is missing at the peer, the peer says. An unreadable one means "from the
- * start", and one that is behind costs some offers.
+ * The persisted replication position, one file per pair of store incarnations. Only an optimization, since the peer reports what it
+ * lacks. An unreadable cursor means "from the start", and a stale one costs some extra offers.
  *
  * <pre>
  * holdfast-ship-cursor 1

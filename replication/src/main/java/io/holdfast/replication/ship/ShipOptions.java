@@ -4,7 +4,7 @@ import io.holdfast.storage.client.StorageClient;
 import java.time.Duration;
 
 /**
- * The bounds and rhythms of a shipper.
+ * The limits and intervals of a shipper.
  *
  * @param batchFrames offered to the peer at once; at most 2048
  * @param inFlightBytes sent and not yet durable at the peer

@@ -13,10 +13,10 @@ import java.util.function.Predicate;
  * Tracks a shipper's progress: the peer's position, what blocks it, and which pieces have arrived. Pure of
  * I/O; the shipper's thread writes, anybody reads.
  *
- * <p>Two positions: {@link #position} is how far everything has been dealt with and acknowledged;
- * {@link #floor} is where a later run must begin again, because something before {@code position}
- * could not be shipped. Only the floor is kept on disk. While this is remembered, a piece is tried again by itself
- * ({@link #resume}): what is offered is no garbage at the peer, so one piece must not have the whole log behind it offered.
+ * <p>{@link #position} is how far everything has been processed and acknowledged. {@link #floor} is where a later run must restart,
+ * because something before {@code position} could not be shipped. Only the floor is persisted. While this tracker lives, failed
+ * pieces are retried individually ({@link #resume}): offered frames are not collected at the peer, so one piece must not cause the
+ * whole log after it to be offered again.
  */
 final class ShipProgressTracker {
     /** Problems that are listed; those beyond still hold the floor. */
@@ -56,7 +56,7 @@ final class ShipProgressTracker {
         position = from;
     }
 
-    /** Forgets what was under way: it will be offered again. */
+    /** Forgets what was in progress: it will be offered again. */
     synchronized void reconnect() {
         marks.clear();
     }

@@ -4,15 +4,15 @@ import java.util.List;
 import java.util.stream.Stream;
 
 /**
- * What a node tells others of the shipping of its store.
+ * A node's report to other nodes on the replication of its store.
  *
  * @param catchUp the newest time that the peer had to catch up
  * @param damage frames that cannot be shipped because their bytes are damaged, in words; the first
  *     {@value #MAX_DAMAGE} of them
- * @param notes what people should know of the store, and puts no backup in doubt; as many
+ * @param notes notices about the store that put no backup at risk; same limit
  */
 public record ShipReport(ShipStatus.CatchUp catchUp, List<String> damage, List<String> notes) {
-    /** How many damaged frames are told of at most. */
+    /** The maximum number of damaged frames in a report. */
     public static final int MAX_DAMAGE = 20;
 
     private static final int MAX_TEXT = 500;

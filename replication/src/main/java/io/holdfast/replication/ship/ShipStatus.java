@@ -8,10 +8,10 @@ import java.util.Optional;
 import java.util.UUID;
 
 /**
- * How far the other site's storage is behind this one.
+ * The state and lag of replication to the other site's store.
  *
  * @param state what the shipper is doing
- * @param peer the peer's address, for people
+ * @param peer the peer's address, for display
  * @param own incarnation of the local store, which the positions belong to
  * @param peerIncarnation of the peer's store, once it has been reached
  * @param position up to here the peer has everything durably, but for {@code damage} and {@code
@@ -61,7 +61,7 @@ public record ShipStatus(
         CAUGHT_UP,
         /** Paused by {@link FrameShipper#pause}. */
         PAUSED,
-        /** The peer has obeyed a higher epoch: stopped until this site knows it too. */
+        /** The peer has accepted a higher epoch: stopped until this site knows it too. */
         STALE_EPOCH,
         /** Closed. */
         CLOSED

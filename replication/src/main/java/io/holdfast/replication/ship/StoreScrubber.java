@@ -33,17 +33,15 @@ import org.slf4j.LoggerFactory;
  * <p>A thread of its own does four things:
  *
  * <ol>
- *   <li>When the store is opened, and at the end of each round, it makes every piece that the record proves
- *       to be here whole: this finds packs that are gone. Not before a new store has been level once: that
- *       is the shipper's work.
- *   <li>Once in {@link Options#retry} it looks whether packs were removed under the store.
- *   <li>Frames whose damage somebody has met are put back within five times {@link Options#look}.
- *   <li>It reads the log from its start to its end once in {@link Options#period}, at no more than the rate
- *       that this takes, or {@link Options#leastBytesPerSecond}. A small store is read more often: one of 1 GB in each
- *       quarter of an hour, one of 30 MB in each half minute. Where it stands survives restarts.
+ *   <li>When the store is opened, and at the end of each round, it repairs every piece that the cluster state places here: this
+ *       finds packs that are gone. Not before a new store has been in sync once: that is the shipper's work.
+ *   <li>Once in {@link Options#retry} it checks whether packs were removed under the store.
+ *   <li>Frames found damaged are repaired within five times {@link Options#look}.
+ *   <li>It reads the log from its start to its end once in {@link Options#period}, at no more than the rate that this takes, or
+ *       {@link Options#leastBytesPerSecond}. A small store is read more often: one of 1 GB in each quarter of an hour, one of 30 MB
+ *       in each half minute. Its position survives restarts.
  * </ol>
- *
- * What neither site has whole, or what there is no room for, is told by {@link #report}, and tried again. Thread-safe.
+ * What neither site has intact, or what there is no space for, is listed in {@link #report}, and tried again. Thread-safe.
  */
 public final class StoreScrubber implements AutoCloseable {
     private static final Logger LOG = LoggerFactory.getLogger(StoreScrubber.class);
@@ -54,10 +52,10 @@ public final class StoreScrubber implements AutoCloseable {
 
     private static final Duration LEAST = Duration.ofSeconds(1);
 
-    /** How many looks later it is tried again when the record, the other site or its shipper is awaited. */
+    /** How many looks later it is tried again when the cluster state, the other site or its shipper is awaited. */
     private static final int SOON_LOOKS = 5;
 
-    /** How many lost frames are told of at most. */
+    /** The maximum number of lost frames in a report. */
     public static final int MAX_TOLD = 1_000;
 
     /**
@@ -66,8 +64,8 @@ public final class StoreScrubber implements AutoCloseable {
      * @param period from the start of one reading of the whole store to that of the next, at most
      * @param leastBytesPerSecond read at least so fast, so that a small store is soon known to be sound
      * @param look how often a reading goes on; between two readings it wakes a fifth as often
-     * @param retry how long after a failure, or after damage that could not be mended, it is tried again;
-     *     and how often the packs are looked for
+     * @param retry how long after a failure, or after damage that could not be repaired, it is tried again; and how often the packs
+     *     are looked for
      * @param sooner whether a small store is read more often than the period asks
      */
     public record Options(
@@ -99,7 +97,7 @@ public final class StoreScrubber implements AutoCloseable {
      * @param damaged frames known to be damaged, and not yet put back
      * @param gone pieces that should be here, and are not yet put back
      * @param lost frames and pieces that neither site has whole, at most 1,000, with what is known of each
-     * @param noRoom of the first piece that there is no room for, a sentence that goes on from the store's name; the others go on
+     * @param noRoom of the first piece that there is no space for, a sentence that goes on from the store's name; the others go on
      */
     public record Report(
             Instant through,
@@ -146,8 +144,8 @@ public final class StoreScrubber implements AutoCloseable {
     /**
      * Not started.
      *
-     * @param proven PIECE frames that the record says this store has durably, now; empty while the
-     *     record is not known
+     * @param proven PIECE frames that the cluster state says this store has durably, now; empty while the cluster state is not
+     *     known
      * @param folder where it is noted how far the reading is
      */
     public StoreScrubber(
@@ -167,7 +165,7 @@ public final class StoreScrubber implements AutoCloseable {
         this.thread = Thread.ofPlatform().daemon().name("scrub").unstarted(this::run);
     }
 
-    /** Names PIECE frames that are fetched like all, and for which it is no damage to have no room. */
+    /** Names PIECE frames that are fetched like all, and for which it is no damage to have no space. */
     public void excuses(Supplier<Set<ChunkId>> pieces) {
         excused = pieces;
     }
@@ -250,7 +248,7 @@ public final class StoreScrubber implements AutoCloseable {
         }
     }
 
-    /** Whether a reading is under way or due. One that ended in the future was timed by a wrong clock. */
+    /** Whether a reading is in progress or due. One that ended in the future was timed by a wrong clock. */
     private boolean isToRead(Instant now) {
         return !mark.at().equals(LogPosition.START)
                 || !now.isBefore(mark.began())
@@ -421,7 +419,7 @@ public final class StoreScrubber implements AutoCloseable {
         file.save(mark);
     }
 
-    /** Damage that this finds is known from then on, and mended soon. */
+    /** Damage that this finds is known from then on, and repaired soon. */
     private void verify(ChunkId id) throws IOException {
         try {
             store.read(id);

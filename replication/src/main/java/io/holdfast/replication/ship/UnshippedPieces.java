@@ -20,9 +20,9 @@ import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The pieces in the rest of the log that the peer lacks, of each client the oldest first. A new store lacks also those that are long
- * protected, and that the record has forgotten; so they are found in the log itself. For the {@link PriorityShipper}, while that rest does
- * not fit at the peer, or may be a flood. Takes a number for each piece; for one thread.
+ * The pieces in the backlog that the peer lacks, oldest first per client. They are found in the log itself, since a new store also
+ * lacks old pieces that the cluster state has dropped. Used by the {@link PriorityShipper} while the backlog does not fit at the
+ * peer or may be a flood. One number per piece; not thread-safe.
  */
 final class UnshippedPieces {
     private static final int PAGE = 1_024;

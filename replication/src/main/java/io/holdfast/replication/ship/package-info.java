@@ -1,7 +1,6 @@
 /**
- * Shipping: makes the other site's storage hold the frames of this one, while jobs still run.
- * Runs in the storage process and knows no Ratis. Begin at {@link
- * io.holdfast.replication.ship.FrameShipper}.
+ * Replicates ("ships") a store's frames to the other site while jobs are still running, and scrubs the store. Runs with the storage
+ * service and does not use Ratis. Start at {@link io.holdfast.replication.ship.FrameShipper}.
  */
 @NullMarked
 package io.holdfast.replication.ship;

@@ -7,8 +7,7 @@ import java.util.List;
 import java.util.Optional;
 
 /**
- * A node's report on the machine that it runs on. It says what is so; whether somebody must do something
- * is judged by whoever is asked.
+ * A node's report on the machine that it runs on. It contains only facts; the receiving node evaluates them.
  *
  * @param clockMicros its clock when it answered, epoch microseconds; 0 when it does not say
  * @param disks below its folders, each once; the first {@value #MOST}
@@ -28,7 +27,7 @@ public record HostHealthReport(
         Optional<Intake> intake,
         List<Flood> floods,
         List<Alarm> alarms) {
-    /** How many disks, and how many certificates, are told of at most. */
+    /** The maximum number of disks, and of certificates, in a report. */
     public static final int MOST = 20;
 
     private static final int MAX_TEXT = 500;

@@ -11,7 +11,7 @@ import java.util.UUID;
  *
  * @param node its id
  * @param incarnation of its Raft storage
- * @param site where it stands
+ * @param site the node's site
  * @param state of its site: STANDBY, ACTIVE, ...
  * @param epoch of its applied state; empty before the first
  * @param promise the highest epoch it has promised; empty when it knows none
@@ -22,12 +22,12 @@ import java.util.UUID;
  * @param lastIndex of the last entry in its log; -1 for none
  * @param lastContactMicros when it last heard of the other site, epoch microseconds; 0 for never
  * @param leader whether it leads that lineage
- * @param replMode how replication stands in its state, for example SYNC
+ * @param replMode the replication mode in its state, for example SYNC
  * @param replSinceMicros since when, epoch microseconds
  * @param version of the program
  * @param shipping of its store
  * @param machine that it runs on
- * @param mbrRevision on its disk, and in its site machine; 0 when it does not say
+ * @param mbrRevision on its disk, and in its site state machine; 0 when it does not say
  */
 public record NodeDescription(
         String node,

@@ -6,16 +6,16 @@ import java.util.Optional;
 import java.util.UUID;
 
 /**
- * What only the node as a whole knows of itself, for {@link RaftSiteHandler}.
+ * The node-level status that {@link RaftSiteHandler} needs.
  *
- * @param site where it stands
+ * @param site the node's site
  * @param state of its site, for example STANDBY
  * @param lineage the one it works with; empty when there is none
  * @param lastContactMicros when it last heard of the other site, epoch microseconds; 0 for never
  * @param version of the program
  * @param shipping of its store
  * @param machine that it runs on
- * @param mbrRevision on its disk, and in its site machine; 0 when it does not say
+ * @param mbrRevision on its disk, and in its site state machine; 0 when it does not say
  */
 public record NodeStatus(
         Site site,

@@ -26,8 +26,8 @@ import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The Raft side of a node's answers. Every call that changes something checks the epoch against the
- * durable promise first. Thread-safe.
+ * Implements the Raft-related calls between nodes. Every call that changes something checks the epoch against the durable promise
+ * first. Thread-safe.
  */
 public class RaftSiteHandler implements SiteHandler {
     private final RaftHost host;

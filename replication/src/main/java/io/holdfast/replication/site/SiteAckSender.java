@@ -21,17 +21,16 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Tells the leader of each lineage how far this member has applied it: a {@link RaftListener} listener
- * with one virtual thread, which sends the newest index only, connects again after a failure, and
- * repeats itself every {@link #REPEAT} so that silence means something.
+ * Reports this member's applied index to each lineage's leader. A {@link RaftListener} with one virtual thread, which sends only
+ * the newest index, reconnects after failures, and resends every {@link #REPEAT} as a heartbeat.
  *
  * <p>It keeps the promise: once {@link #gate} has returned, nothing of a lower epoch is acknowledged.
  */
 public final class SiteAckSender implements RaftListener, AutoCloseable {
-    /** How often the last index is told again. */
+    /** How often the last index is resent. */
     public static final Duration REPEAT = Duration.ofSeconds(1);
 
-    /** The same, once the log has stood still for half a minute. A new index is told at once all the same. */
+    /** The resend interval once the log has been idle for half a minute. A new index is still sent immediately. */
     public static final Duration SELDOM = Duration.ofSeconds(4);
 
     private static final Logger LOG = LoggerFactory.getLogger(SiteAckSender.class);

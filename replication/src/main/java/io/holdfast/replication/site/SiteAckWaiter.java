@@ -11,8 +11,8 @@ import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
 
 /**
- * Waits for entries to become protected: a {@link SiteAckTracker} and those who wait for it. The leader
- * makes one for each epoch that it leads, and closes it when it leads no more. Thread-safe.
+ * Lets callers wait until a {@link SiteAckTracker} considers their entries protected. The leader creates one per epoch and closes
+ * it on losing leadership. Thread-safe.
  */
 public final class SiteAckWaiter implements AutoCloseable {
     private final SiteAckTracker book;
@@ -23,12 +23,12 @@ public final class SiteAckWaiter implements AutoCloseable {
     private long tickets;
     private boolean closed;
 
-    /** Watches a book; all acknowledgements must come through {@link #enter}. */
+    /** Watches a tracker; all acknowledgements must come through {@link #enter}. */
     public SiteAckWaiter(SiteAckTracker book) {
         this.book = book;
     }
 
-    /** The book. */
+    /** The tracker. */
     public SiteAckTracker book() {
         return book;
     }

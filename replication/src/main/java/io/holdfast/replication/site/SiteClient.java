@@ -38,9 +38,8 @@ import java.util.function.Consumer;
 import java.util.function.Supplier;
 
 /**
- * Asks one other node. Each call blocks for at most the timeout and fails with a {@link
- * RemoteException}: Refused (STALE_EPOCH among them), Unavailable, or Unknown. Thread-safe; the
- * channel belongs to the caller.
+ * The RPC client for one other node. Each call blocks for at most the timeout and fails with a {@link RemoteException}: Refused
+ * (STALE_EPOCH among them), Unavailable, or Unknown. Thread-safe; the channel belongs to the caller.
  */
 public final class SiteClient {
     private final Channel channel;
@@ -69,7 +68,7 @@ public final class SiteClient {
         }
     }
 
-    /** Who is there. */
+    /** Returns the node's identity and status. */
     public NodeDescription describe(Optional<Epoch> ownEpoch) throws RemoteException {
         return call(() ->
                 SiteProtoCodec.of(
@@ -87,7 +86,7 @@ public final class SiteClient {
      */
     public record Promised(Epoch promise, UUID incarnation) {}
 
-    /** Raises the other's promise, durably. Harmless when repeated. */
+    /** Raises the other's promise, durably. Idempotent. */
     public Promised promise(Epoch epoch, String reason) throws RemoteException {
         return call(() -> {
             var reply =
@@ -142,7 +141,7 @@ public final class SiteClient {
                         .getArchive());
     }
 
-    /** Offers completed jobs of a lineage that was left behind. Harmless when repeated. */
+    /** Offers completed jobs of a lineage that was left behind. Idempotent. */
     public RecoveredJobs recover(Epoch epoch, UUID fromLineage, List<JobRecord> jobs)
             throws RemoteException {
         return call(() -> {
@@ -161,7 +160,7 @@ public final class SiteClient {
     }
 
     /**
-     * Hands over a report of a lineage that was left behind, in parts. Harmless when repeated.
+     * Hands over a report of a lineage that was left behind, in parts. Idempotent.
      *
      * @param member the node that hands it over
      */

@@ -16,10 +16,9 @@ import java.util.Set;
 import java.util.UUID;
 
 /**
- * What a node does when another asks it. Methods run on virtual threads, several at once, and may
- * block. A {@link StaleEpochException} reaches the caller as STALE_EPOCH, an
- * {@link IllegalArgumentException} as REFUSED, a {@link
- * io.holdfast.replication.raft.SubmitException.Unavailable} as UNAVAILABLE.
+ * Handles calls from other nodes. Methods run on virtual threads, several at once, and may block. A {@link StaleEpochException}
+ * reaches the caller as STALE_EPOCH, an {@link IllegalArgumentException} as REFUSED, a
+ * {@link io.holdfast.replication.raft.SubmitException.Unavailable} as UNAVAILABLE.
  */
 public interface SiteHandler {
     /**
@@ -34,7 +33,7 @@ public interface SiteHandler {
     AckAnswer ack(SiteAck ack);
 
     /**
-     * Who is there.
+     * Returns this node's identity and status.
      *
      * @param callerEpoch the highest epoch that the caller knows
      */

@@ -34,7 +34,7 @@ import java.util.Optional;
 import java.util.UUID;
 import java.util.function.Consumer;
 
-/** Values to and from {@code site.proto}. */
+/** Converts values to and from {@code site.proto}. */
 final class SiteProtoCodec {
     /** Pieces of a state as they are sent. */
     static final int PART_BYTES = 1 << 20;

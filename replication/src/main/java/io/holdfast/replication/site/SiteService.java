@@ -51,7 +51,7 @@ public final class SiteService extends SiteGrpc.SiteImplBase {
     /**
      * Serves a handler of the node whose Raft storage has this incarnation.
      *
-     * @param alarms told of epochs that nobody can have, and of nodes that speak in another's name
+     * @param alarms notified of epochs that nobody can have, and of nodes that speak in another's name
      */
     public SiteService(SiteHandler handler, UUID incarnation, SecurityAlarms alarms) {
         this.handler = handler;

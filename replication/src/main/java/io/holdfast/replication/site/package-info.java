@@ -1,10 +1,8 @@
 /**
- * What two nodes say to each other outside Raft ({@code holdfast/site/v1/site.proto}): the
- * acknowledgement that a write has reached the other site ({@link
- * io.holdfast.modeswitch.SiteAckTracker} decides, {@link
- * io.holdfast.replication.site.SiteAckSender} and {@link
- * io.holdfast.replication.site.SiteAckWaiter} carry), promises, log tails, and the opening and
- * closing of lineages.
+ * Node-to-node RPC outside Raft ({@code holdfast/site/v1/site.proto}): the acknowledgement that a write has reached the other site
+ * ({@link io.holdfast.modeswitch.SiteAckTracker} decides, {@link io.holdfast.replication.site.SiteAckSender} and
+ * {@link io.holdfast.replication.site.SiteAckWaiter} transport it), epoch promises, log tails, and the opening and closing of
+ * lineages.
  *
  * <p>{@link io.holdfast.replication.site.SiteService} serves a {@link
  * io.holdfast.replication.site.SiteHandler}; {@link io.holdfast.replication.site.RaftSiteHandler} is

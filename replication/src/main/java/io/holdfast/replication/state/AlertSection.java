@@ -6,7 +6,7 @@ import java.util.Map;
 import java.util.TreeMap;
 import java.util.UUID;
 
-/** What each alert has told, so that the next leader, at whichever site, does not tell it again. */
+/** The state of sent alerts, so that a new leader at either site does not repeat them. */
 final class AlertSection extends StateSection {
     /** By the id of the alert's resource, with which a book comes and goes. */
     PersistentMap<UUID, SentAlerts> books = PersistentMap.empty();

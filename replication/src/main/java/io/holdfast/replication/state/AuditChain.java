@@ -17,18 +17,18 @@ import java.util.stream.LongStream;
 import java.util.stream.StreamSupport;
 
 /**
- * What the record has of the audit log: the entries of its two newest parts, and of each full part the hash that it ends with,
- * which proves the files that nodes keep. Immutable; grows by one hash for {@link AuditEntry#PART} entries.
+ * The replicated part of the audit log: the entries of its two newest parts, and the final hash of each full part, which
+ * authenticates the nodes' archive files. Immutable; grows by one hash for {@link AuditEntry#PART} entries.
  */
 public final class AuditChain {
     /** Before the first entry. */
     public static final AuditChain EMPTY =
             new AuditChain(0, PersistentMap.empty(), PersistentMap.empty(), PersistentMap.empty());
 
-    /** Of so many runs of nodes it is known what has entered; of a forgotten one a deed could enter twice. */
+    /** The number of node runs tracked for deduplication. An event of an evicted run could be appended twice. */
     private static final int MOST_SOURCES = 1_000;
 
-    /** Carried deeds are counted apart, so that no node can take the place of what another has yet to say. */
+    /** Carried-over events are tracked separately, so that no node can preempt another node's future events. */
     private static final String CARRIED = "carried ";
 
     private final long size;
@@ -100,13 +100,13 @@ public final class AuditChain {
                                 + " are not those that the record proves");
     }
 
-    /** Whether a deed has entered: from its own node, or, if {@code carried}, in any way. */
+    /** Whether an event has entered: from its own node, or, if {@code carried}, in any way. */
     public boolean has(NotedDeed noted, boolean carried) {
         return serials(noted.source()).has(noted.serial())
                 || (carried && serials(CARRIED + noted.source()).has(noted.serial()));
     }
 
-    /** By node, how many of its deeds have not entered though later ones have. */
+    /** By node, how many of its events have not entered though later ones have. */
     public SortedMap<String, Long> lacking() {
         SortedMap<String, Long> lacking = new TreeMap<>();
         for (var source : sources) {
@@ -125,7 +125,7 @@ public final class AuditChain {
         return sources.get(source).orElse(AuditSerialRanges.NONE);
     }
 
-    /** With what the record says of itself. */
+    /** With what the cluster state says of itself. */
     AuditChain with(Deed deed, long timeMicros, long now, Epoch epoch) {
         return with(
                 new NotedDeed(
@@ -142,7 +142,7 @@ public final class AuditChain {
                 epoch);
     }
 
-    /** With a deed, unless it has entered before. */
+    /** Returns the chain with this event appended, unless it is a duplicate. */
     AuditChain with(NotedDeed noted, String carriedBy, long now, Epoch epoch) {
         if (has(noted, !carriedBy.isEmpty())) {
             return this;

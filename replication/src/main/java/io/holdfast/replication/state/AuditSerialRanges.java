@@ -5,7 +5,7 @@ import java.util.NavigableMap;
 import java.util.TreeMap;
 
 /**
- * The ranges of one source's serial numbers that have entered the audit log. On a good day that is one range.
+ * The ranges of one source's serial numbers that have entered the audit log. Normally there is one range.
  *
  * @param ranges first and last of each, both included; they do not touch
  * @param newest number of the entry that came from this source last

@@ -17,9 +17,9 @@ import java.util.function.BiPredicate;
 import java.util.stream.Collectors;
 
 /**
- * Decides which pieces count wherever the cluster waits for "all". A stolen client can write more than the other site ever
- * takes, so <b>nobody waits for a piece that a site has never had, once its client was revoked</b>; until then, who waits
- * says {@link #whose} it is. Such a piece is not deleted: it is kept, and shipped when it can be. Of one state; immutable.
+ * Decides which pieces count when the cluster waits for replication. A compromised client can write more than the other site ever
+ * accepts, so <b>a piece that a site never had is not awaited once its client is revoked</b>. Until then, waiters report
+ * {@link #whose} it is. Such a piece is still kept, and replicated when possible. Immutable; for one state.
  */
 public final class AwaitedPieces {
     /** What ends the wait. */
@@ -124,7 +124,7 @@ public final class AwaitedPieces {
                                 move.storage().equals(Identifier.parse(row.location()).endpoint()));
     }
 
-    /** Whose pieces these are, for people: the client with the oldest first. */
+    /** Whose pieces these are, for display: the client with the oldest first. */
     public static String whose(List<CatalogRecord> rows) {
         Map<String, Integer> byClient = new LinkedHashMap<>();
         rows.stream()

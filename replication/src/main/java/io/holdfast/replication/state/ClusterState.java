@@ -24,9 +24,9 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Everything that Raft agrees on: who is active since when, the MBR, the resource DB, job outcomes
- * with the Protected ledger, how replication stands, audit. An immutable value: {@link #apply} makes
- * the next one, sharing what did not change, so a view may be kept and read from any thread.
+ * The state replicated by Raft: the active site, the MBR, the resource DB, job outcomes with the Protected ledger, replication
+ * status and the audit log. Immutable: {@link #apply} returns the next state and shares unchanged parts, so any thread may keep and
+ * read one.
  *
  * <p>{@code apply} is deterministic: it depends on the state, the entry and its index alone. A
  * logical rejection is a normal reply. The order of the checks:
@@ -62,7 +62,7 @@ public final class ClusterState {
     /** How many legal holds there may be. */
     public static final int MAX_HOLDS = 10_000;
 
-    /** How many pieces and holds may be about to end. */
+    /** The maximum number of pending expiries and hold releases. */
     public static final int MAX_ENDINGS = 100_000;
 
     /** How many runs of garbage collection are kept. */
@@ -132,7 +132,7 @@ public final class ClusterState {
         return s.resources.find(type, start);
     }
 
-    /** What the resolver knows: made when it is first asked for, kept while no address changes. */
+    /** The resolver's address map, built lazily and cached until an address changes. */
     public AddressMap addresses() {
         return s.resources.addresses();
     }
@@ -170,7 +170,7 @@ public final class ClusterState {
         return s.jobs.restores.list();
     }
 
-    /** The jobs that a planned move has stopped, oldest id first. */
+    /** The jobs that a switchover has stopped, oldest id first. */
     public List<JobRecord> checkpointedJobs() {
         return s.jobs.checkpointed.list();
     }
@@ -184,15 +184,15 @@ public final class ClusterState {
     }
 
     /**
-     * Whether this was a job that the record has let go, as it keeps the newest {@link #MAX_JOBS}. If it has made a
-     * piece, that was protected by then.
+     * Whether this was a job that the cluster state has let go, as it keeps the newest {@link #MAX_JOBS}. If it has made a piece,
+     * that was protected by then.
      */
     public boolean isForgotten(UUID job) {
         return !s.jobs.byId.containsKey(job)
                 && keepsJobsFrom().filter(oldest -> job.compareTo(oldest.id()) < 0).isPresent();
     }
 
-    /** The job from which on, by id, the record has all; empty while it has forgotten none. */
+    /** The job from which on, by id, the cluster state has all; empty while it has forgotten none. */
     public Optional<JobRecord> keepsJobsFrom() {
         return s.jobs.dropped > 0 ? derived.get(KEPT_FROM, s.jobs::nextToForget) : Optional.empty();
     }
@@ -209,7 +209,7 @@ public final class ClusterState {
         return lost.isEmpty() ? all : all.stream().filter(j -> !lost.contains(j.id())).toList();
     }
 
-    /** Of the {@link #unprotectedPieces}, those that SYNC and a planned move wait for: see {@link AwaitedPieces}. */
+    /** Of the {@link #unprotectedPieces}, those that SYNC and a switchover wait for: see {@link AwaitedPieces}. */
     public List<JobRecord> awaitedPieces() {
         List<JobRecord> pieces = unprotectedPieces();
         return pieces.isEmpty()
@@ -251,17 +251,17 @@ public final class ClusterState {
         return s.lifetime.expiries.get(piece).flatMap(ExpiredPiece::keeper);
     }
 
-    /** The pieces and holds that are to end, by id. */
+    /** The pending expiries and hold releases, by id. */
     public List<PendingExpiry> endings() {
         return s.lifetime.endings.values().toList();
     }
 
-    /** Of a piece or hold; empty when it is not to end. */
+    /** The pending expiry of a piece or release of a hold, if any. */
     public Optional<PendingExpiry> ending(UUID id) {
         return s.lifetime.endings.get(id);
     }
 
-    /** What the readers of an alert have been told. */
+    /** The notifications already sent for an alert. */
     public SentAlerts alertBook(UUID alert) {
         return s.alerts.books.get(alert).orElse(SentAlerts.EMPTY);
     }
@@ -342,7 +342,7 @@ public final class ClusterState {
                 : AckPolicy.AVAILABILITY;
     }
 
-    /** What it waits for then: {@code auto-failover-requires}. */
+    /** The precondition for automatic failover: {@code auto-failover-requires}. */
     public FailoverProfile.Requires autoFailoverRequires() {
         return s.site.autoFailoverRequires;
     }
@@ -359,7 +359,7 @@ public final class ClusterState {
         return s.site.loss;
     }
 
-    /** What sites that returned after a forced change had of their own, oldest first. */
+    /** The divergence reports of sites that returned after a forced failover, oldest first. */
     public List<DivergenceReport> reports() {
         return s.returns.reports;
     }
@@ -392,7 +392,7 @@ public final class ClusterState {
                 .orElse(true);
     }
 
-    /** How replication to the other site stands. */
+    /** The status of replication to the other site. */
     public ReplicationStatus repl() {
         return s.site.repl;
     }
@@ -419,7 +419,7 @@ public final class ClusterState {
         return java.util.Collections.unmodifiableMap(map);
     }
 
-    /** The planned switchover under way. */
+    /** The planned switchover in progress. */
     public Optional<PendingSwitchover> draining() {
         return Optional.ofNullable(s.site.draining);
     }
@@ -571,7 +571,7 @@ public final class ClusterState {
         return new Refused(code, message, next, s.site.epoch);
     }
 
-    /** Why a planned move is refused while a report is open. */
+    /** Why a switchover is refused while a report is open. */
     public static String unsigned(DivergenceReport report) {
         return "Refused: what site "
                 + report.epoch().site().word()
@@ -592,7 +592,7 @@ public final class ClusterState {
         return toBytes().hashCode();
     }
 
-    /** For people. */
+    /** A description for logs. */
     @Override
     public String toString() {
         return "ClusterState{epoch "

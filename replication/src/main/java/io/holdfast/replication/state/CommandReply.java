@@ -2,7 +2,7 @@ package io.holdfast.replication.state;
 
 import io.holdfast.standard.Epoch;
 
-/** The state machine's reply to a command. Both kinds are normal, and the same on every node. */
+/** The state machine's reply to a command. Success and refusal are both normal, and identical on every node. */
 public sealed interface CommandReply {
     /**
      * Done.
@@ -12,7 +12,7 @@ public sealed interface CommandReply {
     record Done(long version) implements CommandReply {}
 
     /**
-     * Certainly not done.
+     * The command was rejected and had no effect.
      *
      * @param code why
      * @param message what happened, to which thing
@@ -37,7 +37,7 @@ public sealed interface CommandReply {
         NOT_FOUND,
         /** The thing is in a state that does not allow this. */
         CONFLICT,
-        /** A planned switchover is under way. */
+        /** A planned switchover is in progress. */
         DRAINING,
         /** The bytes of a seed are not what was announced. */
         CORRUPT

@@ -7,7 +7,7 @@ import io.holdfast.standard.FormatException;
 import java.util.Optional;
 import java.util.TreeSet;
 
-/** Writes the report of a returned site as {@code cluster.proto} says, and reads it back. */
+/** Converts a divergence report to and from {@code cluster.proto}. */
 final class DivergenceCodec {
     private DivergenceCodec() {}
 

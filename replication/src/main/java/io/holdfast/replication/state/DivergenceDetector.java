@@ -18,18 +18,18 @@ import java.util.stream.Stream;
 /**
  * Finds the changes of a lineage left behind by a forced failover that the surviving lineage lacks. Pure.
  *
- * <p>Each change that the returned site acknowledged beyond the fork stands in the report once: those
- * of resources under their resource, those of jobs under their job, notes of the audit as they are.
- * What a lineage writes about itself is not carried over: how replication stood, what was protected,
- * who was suspended, drains, how far a group restore was. Deeds of the {@link AuditChain} are carried over by the nodes that have them.
+ * <p>Each change that the returned site acknowledged beyond the fork appears in the report once: those of resources under their
+ * resource, those of jobs under their job, notes of the audit as they are. What a lineage writes about itself is not carried over:
+ * replication status, what was protected, who was suspended, drains, how far a group restore was. Events in the {@link AuditChain}
+ * are carried over by the nodes that have them.
  *
- * <p>The log may have been purged up to some entry beyond the fork. Therefore a resource stands in the
- * report also when only its end differs from the base, without the entries that changed it.
+ * <p>The log may have been purged up to some entry beyond the fork. Therefore a resource appears in the report also when only its
+ * end differs from the base, without the entries that changed it.
  */
 public final class DivergenceDetector {
     private DivergenceDetector() {}
 
-    /** How a divergent resource stands to the lineage that goes on. */
+    /** How a divergent resource relates to the surviving lineage. */
     public enum Kind {
         /** Both sites came to the same: nothing to do. */
         IDENTICAL,
@@ -111,7 +111,7 @@ public final class DivergenceDetector {
      *
      * @param lineage the divergent one
      * @param theirs its state
-     * @param ours the state of the lineage that goes on
+     * @param ours the state of the surviving lineage
      * @return empty when it did not: it goes on, or was handed over as a whole
      */
     public static Optional<ForkPoint> forkOf(UUID lineage, ClusterState theirs, ClusterState ours) {
@@ -152,7 +152,7 @@ public final class DivergenceDetector {
      * @param log what its log still holds, in order; entries up to the fork are passed over
      * @param lastTerm term of its last entry
      * @param lastIndex index of its last entry
-     * @param ours the state of the lineage that goes on
+     * @param ours the state of the surviving lineage
      */
     public static DivergenceReport report(
             String member,

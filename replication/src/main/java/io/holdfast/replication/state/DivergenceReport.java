@@ -12,8 +12,8 @@ import java.util.UUID;
 
 /**
  * The changes that a site, returned after a forced failover, had acknowledged beyond the fork. It is computed by
- * {@link DivergenceDetector} at each returned member, and kept in the lineage that goes on; of several members
- * the one with the longest log is believed.
+ * {@link DivergenceDetector} at each returned member, and kept in the surviving lineage; of several members the one with the
+ * longest log wins.
  *
  * @param lineage the divergent one
  * @param epoch its newest
@@ -61,7 +61,7 @@ public record DivergenceReport(
                 || jobs.stream().anyMatch(j -> j.fate() == DivergentJob.Fate.CORRUPTION);
     }
 
-    /** Whether it stands in the way of a planned move. */
+    /** Whether it stands in the way of a switchover. */
     public boolean isOpen() {
         return needsSignature() && signature.isEmpty();
     }

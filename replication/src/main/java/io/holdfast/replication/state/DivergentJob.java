@@ -5,7 +5,7 @@ import java.util.Optional;
 import java.util.UUID;
 
 /**
- * A job that a returned site knew otherwise than the lineage that goes on.
+ * A job whose state at a returned site differs from that in the surviving lineage.
  *
  * @param job its id
  * @param kind {@code backup}, {@code restore}, ...

@@ -12,7 +12,7 @@ import java.util.Optional;
 import java.util.TreeMap;
 import java.util.UUID;
 
-/** Writes an entry of the log, with its command, as {@code cluster.proto} says, and reads it back. */
+/** Converts a log entry and its command to and from {@code cluster.proto}. */
 final class EntryCodec {
     private EntryCodec() {}
 

@@ -16,7 +16,7 @@ import java.util.UUID;
  * @param job that made it; empty when nobody knows
  * @param timeMicros leader's time, epoch microseconds; of the newer one when it expired at one site first
  * @param who the operator, or {@code retention}
- * @param reason why, for people
+ * @param reason why, for display
  * @param onlyAt the one site where it has expired, while the other keeps it; empty: both
  */
 public record ExpiredPiece(

@@ -6,8 +6,8 @@ import java.util.List;
 import java.util.UUID;
 
 /**
- * A storage that was lost while its site goes on: its jobs use the other site's store until it is
- * healed. Kept when it is over, for what was lost with it.
+ * A storage service that was lost while its site stayed up. Its jobs use the other site's store until it is repaired. The entry is
+ * kept afterwards, to record what was lost.
  *
  * @param storage logical address of the storage
  * @param servedAt the site whose store is used instead

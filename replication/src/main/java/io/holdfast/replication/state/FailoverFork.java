@@ -4,8 +4,8 @@ import io.holdfast.standard.Epoch;
 import java.util.Optional;
 
 /**
- * A forced change of the active site, and how each resource that was written since stood just before
- * it: the base of a conflict report. What was not written since stands as it stood then.
+ * A forced failover, with the previous value of each resource written since: the base for a conflict report. Resources not listed
+ * are unchanged since the failover.
  *
  * @param epoch that the change opened
  * @param base by resource id; empty where there was no such resource. Of the newest fork it grows

@@ -8,8 +8,8 @@ import java.util.List;
 import java.util.UUID;
 
 /**
- * One piece of work that a leader ordered of one site's store. While it has no end it is the lease to
- * order there; whoever begins another one takes it over.
+ * One GC operation that a leader ordered on a store. While unfinished it is the lease on that store's collector; starting another
+ * run takes the lease over.
  *
  * @param id its own
  * @param storage logical address of the storage
@@ -18,8 +18,8 @@ import java.util.UUID;
  * @param epoch in which
  * @param node the leader
  * @param beganMicros leader's time, epoch microseconds
- * @param endedMicros leader's time; 0 while it goes on
- * @param outcome in a word: DONE, WAITS, REFUSED, FAILED, UNKNOWN; empty while it goes on
+ * @param endedMicros leader's time; 0 while it is running
+ * @param outcome in a word: DONE, WAITS, REFUSED, FAILED, UNKNOWN; empty while it is running
  * @param reasons why not, at most {@link #MAX_REASONS}
  * @param frames that became fossils of a mark, or were deleted by a sweep
  * @param bytes of them

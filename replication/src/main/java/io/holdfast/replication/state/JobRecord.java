@@ -8,7 +8,7 @@ import java.util.Optional;
 import java.util.UUID;
 
 /**
- * What the cluster knows about a job.
+ * A job's entry in the cluster state.
  *
  * @param job identity and identifiers, logical
  * @param kind {@code backup}, {@code restore}, ...
@@ -27,8 +27,8 @@ import java.util.UUID;
  * @param recovered whether it came from a returned site after a forced failover
  *     (RECOVERED_FROM_DIVERGENCE)
  * @param expiredMicros leader's time when the piece expired; 0 while it has not
- * @param continues the CHECKPOINTED job that this one goes on with
- * @param continuedBy of a CHECKPOINTED job: the one that goes on with it, once that is opened
+ * @param continues the CHECKPOINTED job that this one resumes
+ * @param continuedBy of a CHECKPOINTED job: the one that resumes it, once that is opened
  */
 public record JobRecord(
         Job job,
@@ -103,8 +103,8 @@ public record JobRecord(
     }
 
     /**
-     * Whether it is a backup that a planned move has stopped, and no other job goes on with it yet. Of a
-     * restore nothing follows: what it has written is at the site that was left.
+     * Whether it is a backup that a switchover has stopped, and no other job goes on with it yet. Of a restore nothing follows:
+     * what it has written is at the site that was left.
      */
     public boolean awaitsSuccessor() {
         return state == JobState.CHECKPOINTED && kind.equals("backup") && continuedBy.isEmpty();

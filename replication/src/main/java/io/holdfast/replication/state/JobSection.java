@@ -20,7 +20,7 @@ import java.util.UUID;
 import java.util.function.Predicate;
 import java.util.function.UnaryOperator;
 
-/** Jobs and what became of their pieces, with the Protected ledger; and of each client, when it was backed up last. */
+/** The state of jobs and their pieces, the Protected ledger, and each client's last backup time. */
 final class JobSection extends StateSection {
     private static final int OLDEST_LOOKED_AT = 64;
 

@@ -2,7 +2,7 @@ package io.holdfast.replication.state;
 
 import io.holdfast.standard.FormatException;
 
-/** How far a job has come. */
+/** The lifecycle state of a job. */
 public enum JobState {
     /** Started; its outcome is not known. */
     OPEN,
@@ -15,8 +15,8 @@ public enum JobState {
     /** Stopped on request, or by a change of the active site. */
     CANCELLED,
     /**
-     * Stopped by a planned move of the active site, because it would have taken too long to wait for. A
-     * backup goes on as another job, see {@link JobRecord#awaitsSuccessor}.
+     * Stopped by a switchover, because it would have taken too long to wait for. A backup goes on as another job, see
+     * {@link JobRecord#awaitsSuccessor}.
      */
     CHECKPOINTED;
 

@@ -1,7 +1,7 @@
 package io.holdfast.replication.state;
 
 /**
- * What a job moved.
+ * The file and byte counts of a job.
  *
  * @param files files, folders and links seen
  * @param filesUnchanged of those, whose size, times and inode are as before

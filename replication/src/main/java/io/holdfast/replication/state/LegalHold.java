@@ -5,7 +5,7 @@ import java.util.Optional;
 import java.util.UUID;
 
 /**
- * A legal hold: what it names does not expire, neither by a policy nor by name, until it is released.
+ * A legal hold: the pieces it covers cannot expire, by policy or manually, until it is released.
  *
  * @param id its own
  * @param piece the data piece that it names

@@ -12,9 +12,9 @@ import java.util.UUID;
 import org.jspecify.annotations.Nullable;
 
 /**
- * One member's copy of a lineage: its state, and every log entry after it, committed or not. An immutable value; a promotion reads one
- * from each member that promised, and goes on from the {@linkplain #newest newest}. The state is bytes where it
- * came by wire or from a file, and a value where it was read here; either is made of the other at most once, when it is asked for.
+ * One member's copy of a lineage: its state, and every log entry after it, committed or not. Immutable. A promotion reads one from
+ * each member that promised, and continues from the {@linkplain #newest newest} (T6). The state is held as bytes if it came from
+ * the network or a file, otherwise as a value; either is converted lazily, at most once.
  */
 public final class LogTail {
     private final UUID lineage;

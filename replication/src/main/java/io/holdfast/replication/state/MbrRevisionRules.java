@@ -115,7 +115,7 @@ final class MbrRevisionRules {
                         Code.CONFLICT, "Refused to change the sites: " + why + ".", advice));
     }
 
-    /** Changes the rest of the record. @return the refusal, where the resource DB does not take that */
+    /** Changes the rest of the cluster state. @return the refusal, where the resource DB does not take that */
     Optional<CommandReply> apply(long now) {
         if (old.has(Site.DR) == next.has(Site.DR)) {
             return Optional.empty();

@@ -3,7 +3,7 @@ package io.holdfast.replication.state;
 import io.holdfast.standard.Site;
 
 /**
- * A planned switchover under way: no job is opened until it is done or aborted.
+ * A planned switchover in progress: no job is opened until it is done or aborted.
  *
  * @param target the site that is to become active
  * @param sinceMicros leader's time of SwitchPrepare, epoch microseconds

@@ -16,8 +16,8 @@ import java.util.Optional;
 import java.util.Set;
 
 /**
- * The rules for which resources refer to which others, and what each may remove. The record keeps to it whoever writes:
- * nobody names what is not there, and nothing goes that somebody needs. Pure.
+ * The rules for which resources refer to which others, and what each may remove. The state machine enforces them on every write: no
+ * dangling references, and no removal of a resource in use. Pure.
  *
  * <table>
  * <caption>Who names whom, by name</caption>
@@ -90,7 +90,7 @@ public final class ReferentialIntegrity {
         return sorted;
     }
 
-    /** What a resource names and the record does not have, as a sentence's end; empty when all is there. */
+    /** What a resource names and the cluster state does not have, as a sentence's end; empty when all is there. */
     static Optional<String> missing(ClusterState state, Resource resource) {
         return TABLE.stream()
                 .filter(n -> n.from() == resource.type())

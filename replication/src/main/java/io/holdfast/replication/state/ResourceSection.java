@@ -24,7 +24,7 @@ import java.util.concurrent.ConcurrentHashMap;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
-/** The resource DB, by id and by name; and since each forced change of the active site, what stood there before. */
+/** The resource DB, indexed by id and name, with the resources' values before each forced failover. */
 final class ResourceSection extends StateSection {
     PersistentMap<UUID, VersionedResource> byId = PersistentMap.empty();
     PersistentMap<String, UUID> names = PersistentMap.empty();

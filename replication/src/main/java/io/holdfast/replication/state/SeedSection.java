@@ -10,7 +10,7 @@ import java.util.Optional;
 import java.util.UUID;
 import org.jspecify.annotations.Nullable;
 
-/** A whole state that is being received: a new lineage begins with it. */
+/** The partially received snapshot that seeds a new lineage. */
 final class SeedSection extends StateSection {
     @Nullable MultipartPayload seeding;
 

@@ -10,10 +10,10 @@ import java.util.TreeMap;
  *
  * @param messages how many they were sent
  * @param epoch the newest that they know of, or in which the alert was made
- * @param open what they take to be wrong, by its key, with when they were told in epoch microseconds
+ * @param open the problems reported as open, by key, with the notification time in epoch microseconds
  */
 public record SentAlerts(long messages, Epoch epoch, Map<String, Long> open) {
-    /** Of readers who were told nothing. */
+    /** No notifications sent yet. */
     public static final SentAlerts EMPTY = new SentAlerts(0, ClusterState.NO_EPOCH, Map.of());
 
     /** Copies the map, sorted. */

@@ -23,7 +23,7 @@ import java.util.TreeMap;
 import java.util.UUID;
 import org.jspecify.annotations.Nullable;
 
-/** Which site is active and since when, who may be a node, how replication stands, and what operators have chosen. */
+/** The state of the sites: the active site and since when, the nodes, replication status, and operators' settings. */
 final class SiteSection extends StateSection {
     Epoch epoch = ClusterState.NO_EPOCH;
     @Nullable Mbr mbr;
@@ -251,8 +251,8 @@ final class SiteSection extends StateSection {
     }
 
     /**
-     * Whoever drained may have lost the lead since, and another given that up and opened jobs: the
-     * last word on whether everything is across is the record's.
+     * Whoever drained may have lost the lead since, and another given that up and opened jobs: the last word on whether everything
+     * is across is the cluster state's.
      */
     private boolean isDrainedFor(Site target) {
         PendingSwitchover drain = draining;

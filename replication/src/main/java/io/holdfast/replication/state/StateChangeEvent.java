@@ -3,10 +3,7 @@ package io.holdfast.replication.state;
 import io.holdfast.standard.Resource;
 import java.util.Optional;
 
-/**
- * A change that a log entry has made to the cluster state. Whoever shows, logs or passes on what happens is told these, and
- * compares no states.
- */
+/** A change that a log entry has made to the cluster state. Listeners use these events instead of comparing states. */
 public sealed interface StateChangeEvent {
     /** A resource is new, or another version of it. */
     record ResourceWritten(Optional<Resource> before, Resource now) implements StateChangeEvent {}
@@ -14,13 +11,13 @@ public sealed interface StateChangeEvent {
     /** A resource is gone. */
     record ResourceRemoved(Resource was) implements StateChangeEvent {}
 
-    /** A job began, ended, was gone on with, or became of another safety. */
+    /** A job started, ended, was resumed, or changed its protection level. */
     record JobChanged(Optional<JobRecord> before, JobRecord now) implements StateChangeEvent {}
 
-    /** Replication stands otherwise. */
+    /** The replication status changed. */
     record ReplicationChanged(ReplicationStatus before, ReplicationStatus now)
             implements StateChangeEvent {}
 
-    /** Something stands in the audit log now: each change of epoch, and what operators did. */
+    /** An audit note was added, for an epoch change or an operator's action. */
     record Noted(AuditRecord record) implements StateChangeEvent {}
 }

@@ -26,9 +26,9 @@ import java.util.TreeMap;
 import java.util.UUID;
 
 /**
- * A whole {@link ClusterState} as one {@code State} message and back. What there is much of (resources,
- * jobs, operations) is written and read one by one, in the order of the field numbers, so a takeover
- * with 100,000 resources never holds them as messages beside the state; the bytes are the same.
+ * Converts a {@link ClusterState} to and from one {@code State} message. Large collections (resources, jobs, operations) are
+ * streamed in field number order, so a failover with 100,000 resources never holds them twice. The bytes equal the standard
+ * encoding.
  */
 final class StateCodec {
     private static final int MESSAGE = WireFormat.WIRETYPE_LENGTH_DELIMITED;

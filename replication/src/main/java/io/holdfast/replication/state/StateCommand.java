@@ -52,7 +52,7 @@ public sealed interface StateCommand {
      */
     record JobOpened(Job job, String kind, UUID client, String level, Optional<UUID> continues)
             implements StateCommand {
-        /** A job that goes on with no other. */
+        /** A job that resumes no other. */
         public JobOpened(Job job, String kind, UUID client, String level) {
             this(job, kind, client, level, Optional.empty());
         }
@@ -87,7 +87,7 @@ public sealed interface StateCommand {
      */
     record PieceRecovered(JobRecord job, UUID fromLineage) implements StateCommand {}
 
-    /** Replication to the other site stands differently now. See {@link ReplicationStatus}. */
+    /** Changes the status of replication to the other site. See {@link ReplicationStatus}. */
     record ReplStateChange(ReplicationStatus state) implements StateCommand {}
 
     /**
@@ -183,11 +183,11 @@ public sealed interface StateCommand {
         }
     }
 
-    /** Somebody did something that is kept for the auditor. */
+    /** Adds an audit note. */
     record AuditNote(String who, String what, String subject) implements StateCommand {}
 
     /**
-     * Deeds enter the {@link AuditChain}, but for those that have before. The first of these commands begins the chain.
+     * Appends events to the {@link AuditChain}, skipping duplicates. The first of these commands begins the chain.
      *
      * @param node that hands them in
      * @param deeds at most {@link #MAX_DEEDS}
@@ -210,7 +210,7 @@ public sealed interface StateCommand {
         }
     }
 
-    /** Deeds in one {@link DeedsNoted}: the longest ones fit into a request of 1 MiB. */
+    /** Events in one {@link DeedsNoted}: the longest ones fit into a request of 1 MiB. */
     int MAX_DEEDS = 64;
 
     /**
@@ -256,7 +256,7 @@ public sealed interface StateCommand {
     record ReportEnd(UUID report) implements StateCommand {}
 
     /**
-     * An operator has dealt with the report of a divergent lineage: the way home is free.
+     * An operator has signed off a divergence report, which allows failback.
      *
      * @param lineage the divergent one
      */
@@ -320,13 +320,13 @@ public sealed interface StateCommand {
     }
 
     /**
-     * One of them.
+     * One expiring piece.
      *
      * @param piece its identity
      * @param header id of its PIECE frame
      * @param client whose it is; all zeros when nobody knows
      * @param job that made it; empty when nobody knows
-     * @param reason why, for people
+     * @param reason why, for display
      */
     record Expiring(UUID piece, ChunkId header, UUID client, Optional<UUID> job, String reason) {}
 
@@ -339,8 +339,8 @@ public sealed interface StateCommand {
     }
 
     /**
-     * Data pieces are to expire, or a legal hold is to go, at a time; until then {@link TakeBack} undoes it. All or
-     * none: refused when a hold names a piece. What is to end already, or has ended, is passed over.
+     * Schedules the expiry of pieces or the release of a hold; {@link TakeBack} cancels it. Atomic: refused if a piece is under a
+     * hold. Items that are already scheduled or done are skipped.
      *
      * @param pieces at most {@link #MAX_EXPIRING}
      * @param hold to be released; empty: none
@@ -359,7 +359,7 @@ public sealed interface StateCommand {
         }
     }
 
-    /** Pieces and holds that were to end stay. All or none: refused when one is not to end, or has ended. */
+    /** Cancels pending expiries and hold releases. Atomic: refused if one is not pending. */
     record TakeBack(List<UUID> ids, String who, String reason) implements StateCommand {
         /** Copies the list. */
         public TakeBack {
@@ -384,10 +384,10 @@ public sealed interface StateCommand {
     }
 
     /**
-     * The readers of an alert were sent a message. See {@link SentAlerts}.
+     * The recipients of an alert were sent a message. See {@link SentAlerts}.
      *
-     * @param begun keys of what they take to be wrong from now on
-     * @param ended keys of what they do no more
+     * @param begun keys of the newly reported problems
+     * @param ended keys of the resolved problems
      */
     record AlertTold(UUID alert, long messages, Epoch epoch, List<String> begun, List<String> ended)
             implements StateCommand {
@@ -401,7 +401,7 @@ public sealed interface StateCommand {
     /** A legal hold ends. */
     record HoldRelease(UUID hold, String who, String reason) implements StateCommand {}
 
-    /** A leader takes the lease to order work of a site's store; what was under way there is over. */
+    /** A leader takes the lease to order work of a site's store; what was in progress there is over. */
     record GcBegin(UUID run, Endpoint storage, Site site, GcRun.Work work, String node)
             implements StateCommand {}
 
@@ -435,7 +435,7 @@ public sealed interface StateCommand {
         }
     }
 
-    /** What becomes of writes that cannot be PROTECTED. See {@link ClusterState#bindingPolicy}. */
+    /** Sets the policy for writes that cannot be PROTECTED. See {@link ClusterState#bindingPolicy}. */
     record SetAckPolicy(AckPolicy policy, String who, String reason) implements StateCommand {}
 
     /** Data pieces in one {@link Expire}. */

@@ -5,9 +5,8 @@ import io.holdfast.replication.state.CommandReply.Code;
 import io.holdfast.replication.state.CommandReply.Refused;
 
 /**
- * One part of a {@link ClusterState}: its fields, the commands that change them, and how they are written. Its
- * values never change; its fields do only while the next state is made, in a copy that nobody else knows. A new
- * field stands here, in {@link #write} and in {@link #read}.
+ * One section of a {@link ClusterState}: its fields, their commands and their serialization. Field values are immutable; fields are
+ * reassigned only in a private copy while the next state is built. Add a new field to {@link #write} and {@link #read} as well.
  */
 abstract class StateSection implements Cloneable {
     /** All parts of the same state. */

@@ -6,8 +6,8 @@ import java.util.List;
 import java.util.Optional;
 
 /**
- * All parts of a {@link ClusterState}. Those of a state stay as they are; the next state is made in a copy, which
- * shares what does not change. Confined to one thread while it is made.
+ * All sections of a {@link ClusterState}. The next state is built in a copy that shares unchanged data, and is confined to one
+ * thread until complete.
  */
 final class StateSections {
     SiteSection site;

@@ -13,7 +13,7 @@ import java.util.List;
 import java.util.Optional;
 import java.util.UUID;
 
-/** Storages that were lost while their site went on. */
+/** The state of storage services that were lost while their site stayed up. */
 final class StorageSection extends StateSection {
     /** By address, the healed ones among them. */
     PersistentMap<String, FailedOverStorage> moves = PersistentMap.empty();

@@ -35,8 +35,8 @@ import java.util.TreeSet;
 import java.util.UUID;
 
 /**
- * Values to and from {@code cluster.proto}. Maps are written sorted, so equal values have equal
- * bytes. {@link EntryCodec}, {@link DivergenceCodec} and {@link StateCodec} build on these values.
+ * Converts values to and from {@code cluster.proto}. Maps are written sorted, so equal values have equal bytes. {@link EntryCodec},
+ * {@link DivergenceCodec} and {@link StateCodec} build on these values.
  */
 final class ValueCodec {
     private ValueCodec() {}

@@ -6,12 +6,11 @@ import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A resource and how often it was written.
+ * A resource with its version number.
  *
  * @param resource the record
  * @param version 1 for the first write, then one more with each
- * @param ruledMicros when it was last changed what it says of how long data stays: leader's time, epoch
- *     microseconds; 0 while it is as it was made
+ * @param ruledMicros when its retention settings last changed: leader's time, epoch microseconds; 0 if never
  * @param derived the cache of values computed from this version; ignored by {@code equals}
  */
 public record VersionedResource(

@@ -1,10 +1,9 @@
 /**
- * The state machine of the cluster as a pure value: {@link
- * io.holdfast.replication.state.ClusterState} is what Raft agrees on (MBR, resources, jobs, the
- * Protected ledger, epochs, audit), {@link io.holdfast.replication.state.StateCommand} what may be done
- * to it. Nothing here knows Ratis, a clock, a file or a thread.
+ * The replicated state machine, as immutable values. {@link io.holdfast.replication.state.ClusterState} holds the MBR, resources,
+ * jobs, the Protected ledger, epochs and the audit log; a {@link io.holdfast.replication.state.StateCommand} changes it. Nothing
+ * here uses Ratis, clocks, files or threads.
  *
- * <p>Start at {@link io.holdfast.replication.state.ClusterState#apply}. The bytes of both are
+ * <p>Start at {@link io.holdfast.replication.state.ClusterState#apply}. Both are serialized by
  * {@code holdfast/cluster/v1/cluster.proto}, with golden files in the tests.
  */
 @NullMarked

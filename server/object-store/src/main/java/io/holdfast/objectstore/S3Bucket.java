@@ -223,7 +223,7 @@ final class S3Bucket implements Bucket {
                 });
     }
 
-    /** A try before this one may have arrived without its answer; or a thief has guessed the key. Answers the version. */
+    /** A try before this one may have arrived without its answer; or an attacker has guessed the key. Answers the version. */
     private String requireSame(String key, HeadObjectResponse there, long bytes, Content source)
             throws IOException {
         String version = written(version(there.versionId()));

@@ -26,8 +26,8 @@ import software.amazon.awssdk.services.s3.S3Client;
 import software.amazon.awssdk.services.s3.S3ClientBuilder;
 
 /**
- * Makes the client for a bucket. It speaks the part of S3 that all servers know: whole bodies, Content-MD5 as the
- * checksum, and the bucket in the path wherever an endpoint is named.
+ * Creates the S3 client for a bucket. It uses only widely supported features: unchunked bodies, Content-MD5 checksums, and
+ * path-style addressing with a custom endpoint.
  */
 public final class S3BucketFactory implements Bucket.Opener {
     /** With the pauses below, a call goes on trying for five seconds on average, and for eleven at most. */

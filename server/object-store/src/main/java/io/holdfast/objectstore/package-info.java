@@ -1,6 +1,6 @@
 /**
- * Buckets by the S3 protocol, and the one home of the AWS SDK. Nothing names this package: a store finds {@code
- * S3BucketFactory} as a service when it first needs its bucket, so a server without one loads none of it.
+ * The S3 implementation of {@code Bucket}, and the only user of the AWS SDK. A store loads {@code S3BucketFactory} as a service on
+ * first use, so a server without a bucket loads none of it.
  */
 @NullMarked
 package io.holdfast.objectstore;

@@ -19,8 +19,8 @@ import org.apache.ignite.plugin.extensions.communication.MessageFactory;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Reads one message that is all in its buffer. Ignite's own reader takes the memory for any length that it is told, and follows
- * messages within messages to any depth. This one throws an {@link IllegalArgumentException} instead.
+ * Reads one fully buffered message. Ignite's own reader allocates any declared length and follows nested messages to any depth.
+ * This one throws an {@link IllegalArgumentException} instead.
  */
 @SuppressWarnings({
     "unchecked",

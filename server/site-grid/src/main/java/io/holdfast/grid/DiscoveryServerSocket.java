@@ -20,7 +20,7 @@ import javax.net.ssl.SSLSessionContext;
 import javax.net.ssl.SSLSocketFactory;
 import javax.net.ssl.TrustManager;
 
-/** The server socket that Ignite's discovery is given. It accepts whom the {@link GridListener} has let in; TLS is set there. */
+/** The server socket that Ignite's discovery is given. It yields connections that the {@link GridListener} has accepted and secured with TLS. */
 final class DiscoveryServerSocket extends SSLServerSocket {
     private static final int MOST_WAITING = 64;
 
@@ -38,7 +38,7 @@ final class DiscoveryServerSocket extends SSLServerSocket {
                         });
     }
 
-    /** The porch's TLS, whose server sockets are of this class. */
+    /** The listener's TLS, whose server sockets are of this class. */
     static SSLContext by(GridListener ports) {
         SSLContext tls = ports.tls();
         return new SSLContext(

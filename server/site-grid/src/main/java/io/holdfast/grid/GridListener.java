@@ -23,9 +23,9 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Listens on behalf of one Ignite node, which has no ports of its own. Who does not come from a member's address is accepted and closed.
- * Who does, shakes hands here, within the bounds of a {@link ConnectionLimiter}. Only whom the {@link GridPeerVerifier} lets in is handed
- * on. Thread-safe.
+ * Listens on behalf of one Ignite node, which has no ports of its own. Connections from non-member addresses are closed
+ * immediately. Others do their handshake here, under a {@link ConnectionLimiter}, and are passed on only if the
+ * {@link GridPeerVerifier} accepts them. Thread-safe.
  */
 final class GridListener implements AutoCloseable {
     private static final Logger LOG = LoggerFactory.getLogger(GridListener.class);

@@ -20,8 +20,8 @@ import javax.net.ssl.TrustManager;
 import javax.net.ssl.X509ExtendedTrustManager;
 
 /**
- * Lets in the storages that the record names as this pool's members, at both ends of each connection, and nobody else: no agent,
- * no node, no storage of the other site. It remembers whom, because connections outlive a revocation. Thread-safe.
+ * Verifies, at both ends of a connection, that the peer is a storage that the cluster state lists as a member of this pool.
+ * Remembers accepted peers, because connections outlive a revocation. Thread-safe.
  */
 final class GridPeerVerifier extends X509ExtendedTrustManager {
     private final TlsMaterial tls;
@@ -35,7 +35,7 @@ final class GridPeerVerifier extends X509ExtendedTrustManager {
         this.alarms = alarms;
     }
 
-    /** A new one: no session of an earlier door is resumed through it. */
+    /** A new one: no session of an earlier listener is resumed through it. */
     SSLContext context() {
         try {
             SSLContext context = SSLContext.getInstance("TLSv1.3");

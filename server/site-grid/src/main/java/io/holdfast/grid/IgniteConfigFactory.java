@@ -31,7 +31,7 @@ final class IgniteConfigFactory {
 
     /**
      * @param hosts of all members, by name, whenever they are asked for
-     * @param failed is told when the node cannot go on
+     * @param failed notified when the node cannot go on
      */
     static IgniteConfiguration of(
             String self,

@@ -33,9 +33,9 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Keeps an Ignite node running. Such a node holds nothing, so whatever is wrong with it, it is stopped and a new one joins: when
- * it has failed or takes too long to start, when the others have dropped it, when somebody whom it let in belongs no more, and when the grid is split. Ignite
- * never joins two grids again; here, who can reach a member of a lower name than any in its own grid goes over to that one.
+ * Keeps an Ignite node running. The node is stateless, so any problem is fixed by replacing it: a failure, a slow start, being
+ * dropped by the others, a connected peer losing membership, or a split grid. Ignite never merges split grids, so a node that can
+ * reach a member with a lower name than any in its own grid moves to that one.
  */
 final class IgniteGrid implements ComputeGrid {
     private static final Logger LOG = LoggerFactory.getLogger(IgniteGrid.class);

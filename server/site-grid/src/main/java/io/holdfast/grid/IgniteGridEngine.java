@@ -14,7 +14,7 @@ import org.apache.ignite.cache.affinity.rendezvous.RendezvousAffinityFunction;
 import org.apache.ignite.cluster.ClusterNode;
 import org.apache.ignite.internal.cluster.DetachedClusterNode;
 
-/** Apache Ignite as the engine: its rendezvous function shares out partitions, and its compute grid runs questions. */
+/** The grid engine based on Apache Ignite: rendezvous hashing assigns partitions, and the compute grid runs queries. */
 public final class IgniteGridEngine implements GridEngine {
     /** For the service loader. */
     public IgniteGridEngine() {
@@ -24,7 +24,7 @@ public final class IgniteGridEngine implements GridEngine {
     /**
      * The function ranks the members for each partition, and the first one gets it who has no full share yet. Without that bound
      * one member of three has some 8 % too much, and the fullest disk decides how much a pool holds and takes in. It is given the
-     * members that the record names, never those that a grid sees.
+     * members that the cluster state names, never those that a grid sees.
      */
     @Override
     public PoolMap.Placer placer() {

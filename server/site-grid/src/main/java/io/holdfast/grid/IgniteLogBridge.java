@@ -6,8 +6,8 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Logs Ignite's messages below DEBUG: it warns, with a stack trace, of each closed connection, and of unused features. What a person must
- * know, {@link IgniteGrid} says.
+ * Logs Ignite's messages below DEBUG: it warns, with a stack trace, of each closed connection, and of unused features.
+ * {@link IgniteGrid} logs what operators need to know.
  */
 final class IgniteLogBridge implements IgniteLogger {
     private static final Logger LOG = LoggerFactory.getLogger(IgniteLogBridge.class);

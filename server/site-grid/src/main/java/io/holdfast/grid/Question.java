@@ -11,7 +11,7 @@ import java.util.concurrent.ExecutionException;
 import org.apache.ignite.Ignition;
 import org.apache.ignite.lang.IgniteCallable;
 
-/** The only Ignite job that members run at each other: it takes bytes, and returns bytes behind one that says whether they are an answer. */
+/** The only Ignite job that members run on each other. Takes bytes, and returns bytes prefixed with a status byte. */
 final class Question implements IgniteCallable<byte[]> {
     /** As in release 0.2, whose members may still send this class. */
     private static final long serialVersionUID = 3400916692927542150L;

@@ -1,6 +1,4 @@
-/**
- * The grid among the storages of one pool, and the one home of Apache Ignite. Begin at {@link io.holdfast.grid.IgniteGridEngine}.
- */
+/** A storage pool's compute grid, and the only user of Apache Ignite. Start at {@link io.holdfast.grid.IgniteGridEngine}. */
 @NullMarked
 package io.holdfast.grid;
 

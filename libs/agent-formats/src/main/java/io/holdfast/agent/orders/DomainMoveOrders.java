@@ -21,9 +21,9 @@ import java.util.Optional;
 import java.util.UUID;
 
 /**
- * Makes and opens the order that moves a client to another dedup domain: that domain's secret, sealed for each of the
- * client's agents, and its recovery key. Only an administrator may sign one, because whoever chooses the recovery key
- * can open the client's backups. Stateless.
+ * Creates and decrypts the order that moves a client to another dedup domain. It holds the domain's secret, encrypted for each of
+ * the client's agents, and its recovery key. Only an administrator may sign one, because choosing the recovery key gives access to
+ * the client's backups. Stateless.
  */
 public final class DomainMoveOrders {
     private static final String PURPOSE = "holdfast domain move 1";

@@ -37,9 +37,9 @@ import javax.crypto.spec.HKDFParameterSpec;
 import javax.crypto.spec.SecretKeySpec;
 
 /**
- * The order of a group restore: one grant of a few pieces for thousands of devices. An operator opens the pieces with
- * the passphrase, and signs which piece is for which tag. A server passes that on; it can neither read a piece, nor
- * change a rule, nor add a device. Stateless.
+ * Creates and opens group restore orders, which grant a few pieces to thousands of devices. An operator decrypts the pieces with
+ * the passphrase and signs the mapping of tags to pieces. A relaying server cannot read a piece, change a rule or add a device.
+ * Stateless.
  *
  * <pre>
  * K          the job's key, 16 random bytes
@@ -204,7 +204,7 @@ public final class GroupRestoreOrders {
     }
 
     /**
-     * What an order says, whoever has signed it.
+     * Parses an order without verifying its signature.
      *
      * @throws FormatException when it is none
      */
@@ -239,7 +239,7 @@ public final class GroupRestoreOrders {
     }
 
     /**
-     * What an order says that an operator of this cluster has signed.
+     * Parses an order and verifies that an operator of this cluster signed it.
      *
      * @param judge knows whom its cluster trusts now
      * @throws WrongKey when nobody has signed it who may restore

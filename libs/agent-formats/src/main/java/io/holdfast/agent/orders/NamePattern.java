@@ -10,11 +10,11 @@ import java.util.Arrays;
 import java.util.function.Function;
 
 /**
- * What somebody looks for. Plain text fits every name that contains it. With {@code *} (any signs) or {@code ?} (one
- * sign) the whole name must fit. With a slash, the path counts instead of the name. Upper and lower case are the same, and
- * so are the two ways to write an accent. Names are taken as {@link PathEscaper} spells them.
+ * A file name search pattern. Plain text matches any name that contains it. With {@code *} (any characters) or {@code ?} (one) the
+ * whole name must match; with a slash, the path is matched instead. Case and Unicode normalization are ignored. Names are matched
+ * in their {@link PathEscaper} form.
  *
- * <p>No regular expression is made of it, so no pattern takes longer than its length times that of the name. Immutable.
+ * <p>Uses no regular expressions, so matching takes O(pattern length * name length). Immutable.
  */
 public final class NamePattern {
     /** Paths in one answer. */

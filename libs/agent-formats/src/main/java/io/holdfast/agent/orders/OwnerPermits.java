@@ -31,9 +31,9 @@ import java.util.TreeMap;
 import java.util.UUID;
 
 /**
- * A permit names the clients of one data owner, with the keys of their agents. Each of them then grants its own pieces to the
- * others when a node asks. It is signed with a key that is certified for this alone, which takes the passphrase: no node can
- * make one, or add a reader. Stateless.
+ * Signs and verifies permits, which list one data owner's clients and their agent keys. Listed clients grant their pieces to each
+ * other on a node's request. The signing key is certified for this purpose only, which needs the passphrase, so no node can create
+ * a permit or add a reader. Stateless.
  */
 public final class OwnerPermits {
     /** How the id of a signer begins. */

@@ -19,9 +19,9 @@ import java.security.SecureRandom;
 import java.util.List;
 
 /**
- * Grants let one client read one data piece of another: the key of the piece's root, sealed for the key in
- * the reader's certificate, and signed by whoever may give it. That is the piece's own client, or an operator
- * who has the passphrase. A server can pass a grant on, and neither read nor make one. Stateless.
+ * Creates and opens grants, which let one client read one piece of another. A grant is the piece's root key, encrypted for the
+ * reader's certificate key and signed by the piece's client or an operator with the passphrase. Servers can relay grants but not
+ * read or create them. Stateless.
  */
 public final class ReadGrants {
     private static final String PURPOSE = "holdfast grant 2";
@@ -82,7 +82,7 @@ public final class ReadGrants {
         };
     }
 
-    /** The same, where only an operator may grant: a stolen client could else give anybody settings of its making. */
+    /** The same, where only an operator may grant: a compromised client could else give anybody settings of its making. */
     public static PieceKey operatorsKey(Grant grant, TlsMaterial own) {
         return piece -> {
             try {

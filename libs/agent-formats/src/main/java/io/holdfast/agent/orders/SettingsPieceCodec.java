@@ -36,8 +36,8 @@ import java.util.TreeMap;
 import java.util.UUID;
 
 /**
- * A device's settings as a data piece of three frames, made and opened in memory: a header, a root with one file, and that
- * file's only chunk. Nothing is compressed, so a device needs no more than its TLS has. Stateless.
+ * Encodes a device's settings in memory as a three-frame piece: a header, a root with one file, and that file's chunk. Nothing is
+ * compressed, so a device needs only the primitives of its TLS library. Stateless.
  */
 public final class SettingsPieceCodec {
     /** The first parameter of both identifiers. */

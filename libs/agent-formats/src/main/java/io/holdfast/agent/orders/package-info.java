@@ -1,4 +1,4 @@
-/** What nodes put into orders and agents verify: grants, permits, device settings, search patterns. */
+/** The parts of job orders that nodes send and agents verify: grants, permits, device settings, search patterns. */
 @NullMarked
 package io.holdfast.agent.orders;
 

@@ -4,9 +4,9 @@ import io.holdfast.standard.Json;
 import io.holdfast.standard.JsonView;
 import io.holdfast.standard.Resource;
 
-/** An administrator's statement about a vendor or a method. Of two about the same one, the later counts. Pure. */
+/** An administrator's statement about a vendor or a method. The newest one for a subject wins. Pure. */
 public sealed interface AdminStatement permits VendorTrust, MethodRollout {
-    /** No statement's JSON is longer. */
+    /** The maximum size of a statement's JSON. */
     int MAX_BYTES = 16 << 10;
 
     /** Of the vendor, or the method. */
@@ -21,7 +21,7 @@ public sealed interface AdminStatement permits VendorTrust, MethodRollout {
     /** What is signed. */
     Json json();
 
-    /** All that it says, for people. */
+    /** All that it says, for display. */
     String summary();
 
     /** What it is about, as in {@code vendor acme}. */

@@ -27,7 +27,7 @@ import java.util.UUID;
 import java.util.stream.Collectors;
 
 /**
- * An {@link AdminStatement} with an operator's signature. Having one proves nothing: {@link #verify} says whether it counts now.
+ * An {@link AdminStatement} with an operator's signature. Untrusted until {@link #verify} has accepted it.
  *
  * @param wire as it travels, and is kept
  */
@@ -89,7 +89,7 @@ public record AttestedStatement(AdminStatement statement, SignedStatement wire) 
         return Base64.getEncoder().encodeToString(wire.toByteArray());
     }
 
-    /** As the record keeps it. The audit log, and who approves, are shown its info. */
+    /** As the cluster state keeps it. The audit log, and who approves, are shown its info. */
     public Resource toResource() {
         return new Resource(
                 UUID.nameUUIDFromBytes(statement.subject().getBytes(UTF_8)),

@@ -214,7 +214,7 @@ public record MethodRollout(
         return Resource.Type.METHOD;
     }
 
-    /** Who gets which version, for people. */
+    /** Who gets which version, for display. */
     public String plan() {
         return next.map(stage ->
                         stage.version()

@@ -39,8 +39,8 @@ import java.util.zip.ZipOutputStream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A package: a ZIP file with a {@link PackageManifest}, the method's files, a list of their digests as {@code sha256sum} prints
- * it, and the vendor's signature of that list. Nothing is unpacked that the list does not name. For one thread.
+ * A package: a ZIP file with a {@link PackageManifest}, the method's files, a list of their digests as {@code sha256sum} prints it,
+ * and the vendor's signature of that list. Nothing is unpacked that the list does not name. Not thread-safe.
  */
 public final class PackageFile implements AutoCloseable {
     /** The most bytes of a package. */
@@ -134,7 +134,7 @@ public final class PackageFile implements AutoCloseable {
         }
     }
 
-    /** What it says of itself. */
+    /** The package's manifest. */
     public PackageManifest manifest() {
         return manifest;
     }

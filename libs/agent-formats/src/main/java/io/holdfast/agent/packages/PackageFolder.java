@@ -17,7 +17,7 @@ import java.util.Set;
 import java.util.stream.Stream;
 
 /**
- * A folder of packages, each under its SHA-256. A package arrives in parts, and gets its name only when it is whole, right
+ * A folder of packages, each under its SHA-256. Packages arrive in parts, and are renamed into place only when complete, verified
  * and durable. Thread-safe.
  */
 public final class PackageFolder {

@@ -248,7 +248,7 @@ public record PackageManifest(
                 .orElseThrow(() -> json.refuse("a version, as in 1.0 or 1.0.2"));
     }
 
-    /** What it may touch, for people. */
+    /** What it may touch, for display. */
     public String reach() {
         return switch (code) {
             case WholeAgent _ -> "everything: it is the agent";

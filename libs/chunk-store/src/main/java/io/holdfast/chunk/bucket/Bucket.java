@@ -10,10 +10,9 @@ import java.util.function.Consumer;
 /**
  * The objects below one prefix of a bucket. Keys are relative to that prefix. Thread-safe.
  *
- * <p>Every call tries a few times and then fails; its message says in one sentence what is wrong and holds no
- * secret. After a failure a write may or may not have happened. {@link NoSuchFileException} means that the server
- * has answered and lacks this object; a server that is away, or a bucket that is not there, is never told so. Every
- * adapter passes {@code BucketContractTest}.
+ * <p>Calls retry a few times, then fail with a one-sentence message that holds no secret. A failed write may have taken effect.
+ * {@link NoSuchFileException} means that the server reported this object missing, never that the server or bucket is unavailable.
+ * Implementations must pass {@code BucketContractTest}.
  */
 public interface Bucket extends Closeable {
     /** The most bytes that one request carries. */
@@ -32,8 +31,8 @@ public interface Bucket extends Closeable {
     AccessKeySource keySource();
 
     /**
-     * Writes a new object, whole or not at all; the server checks every byte against a checksum. Where the server
-     * has {@link Capabilities#conditionalPuts}, an object that has this key stays as it is.
+     * Writes a new object, atomically; the server checks every byte against a checksum. Where the server has
+     * {@link Capabilities#conditionalPuts}, an object that has this key stays as it is.
      *
      * @return the version of the object that has the key, and these bytes
      * @throws KeyExists when the object that stays has other bytes
@@ -56,23 +55,23 @@ public interface Bucket extends Closeable {
     /** Up to {@code length} bytes from {@code offset} on; fewer only where the object ends. */
     byte[] read(String key, String version, long offset, int length) throws IOException;
 
-    /** Tells every version of every object whose key begins so, by rising key; also those that are marked deleted. */
+    /** Lists all versions of the objects with this key prefix, in key order, including those marked deleted. */
     void list(String prefix, Consumer<Item> each) throws IOException;
 
-    /** Lets nobody delete this version before that time. Never makes a lock shorter. */
+    /** Locks this version against deletion until the given time. Never shortens a lock. */
     void lock(String key, String version, Instant until) throws IOException;
 
     /** Deletes a version for good. @return false when a lock keeps it */
     boolean delete(String key, String version) throws IOException;
 
-    /** What was asked of the server since this was opened. */
+    /** The request statistics since this bucket was opened. */
     Traffic traffic();
 
     @Override
     void close();
 
     /**
-     * What a server does with a bucket.
+     * The features that the server supports for a bucket.
      *
      * @param conditionalPuts it refuses to write over an object when it is told to
      * @param locks the bucket has object lock

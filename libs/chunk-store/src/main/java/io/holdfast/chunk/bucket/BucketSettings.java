@@ -13,8 +13,8 @@ import java.util.Optional;
 import java.util.regex.Pattern;
 
 /**
- * Which bucket a store keeps its sealed packs in, and how. As text, it is the file {@code BUCKET} of the store's
- * folder: one line {@code NAME VALUE} for each field. It holds no secret.
+ * The settings of the bucket that holds a store's sealed packs. As text, it is the file {@code BUCKET} of the store's folder: one
+ * line {@code NAME VALUE} for each field. It holds no secret.
  *
  * @param endpoint of the server; empty for Amazon's own in that region
  * @param credentials a file with the access key, read again when it changes; empty: those of the machine

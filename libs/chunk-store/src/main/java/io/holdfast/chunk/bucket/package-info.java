@@ -1,6 +1,6 @@
 /**
- * What a store needs of object storage: the port {@code Bucket}, and the settings that lead to one. The adapter
- * for S3 is in the module {@code object-store}; {@code folder.BucketPackBackend} is what keeps packs there.
+ * The object storage interface, {@code Bucket}, and its settings. The S3 implementation is in the module {@code object-store};
+ * {@code folder.BucketPackBackend} stores packs through it.
  */
 @NullMarked
 package io.holdfast.chunk.bucket;

@@ -14,9 +14,8 @@ import java.util.concurrent.CompletionException;
 import java.util.concurrent.Semaphore;
 
 /**
- * Reads ranges of objects, and keeps the last 48 MiB in memory. One small frame costs one small request. Who reads
- * an object in order finds the next bytes on their way already, in a few large requests side by side. Requests run on
- * threads of their own, so an interrupt of a reader ends none. Thread-safe.
+ * A 48 MiB in-memory cache of object ranges. A small frame costs one small request; sequential reads trigger read-ahead with a few
+ * large parallel requests. Requests run on their own threads, so interrupting a reader cancels none. Thread-safe.
  */
 final class BucketCache {
     /** What one request fetches for a reader who reads in order. */

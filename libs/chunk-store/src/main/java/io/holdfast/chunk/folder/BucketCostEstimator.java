@@ -6,7 +6,7 @@ import java.io.IOException;
 import java.util.Map;
 import java.util.TreeMap;
 
-/** Estimates the requests that the {@link BucketUploader} would make after a sweep of some frames. Asks nothing itself. */
+/** Estimates the requests that the {@link BucketUploader} would make after a sweep of some frames. No I/O. */
 final class BucketCostEstimator {
     /** The claim is read and written for each few packs, and three listings end a sweep. */
     private static final int REQUESTS_AROUND = 12;

@@ -16,9 +16,9 @@ import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
 /**
- * A folder's right to write below a prefix. The object {@code OWNER} names the one folder that may, and the round of
- * changes that it began last; the folder's file {@code BUCKET.claim} says the same, and is written first. So a second
- * store, a machine that was replaced, and an old copy of the folder all find that the prefix is not theirs.
+ * A store folder's exclusive claim on a bucket prefix. The object {@code OWNER} names the owning folder and its latest upload
+ * round; the local file {@code BUCKET.claim} holds the same and is written first. This fences off a second store, a replaced
+ * machine and a stale copy of the folder.
  *
  * @param owner eight random hex digits that name the folder
  * @param round counts the rounds in which the bucket was changed

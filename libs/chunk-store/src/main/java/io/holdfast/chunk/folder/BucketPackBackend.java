@@ -17,11 +17,11 @@ import java.util.SortedSet;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The backend for packs that move to a bucket once they are sealed (ADR 23). Every pack keeps its file and its index in
- * the store's folder, and every change is made durable there, without a request. A {@link BucketUploader} brings the
- * bucket up to date afterwards, and makes holes of the chunks in the file. So only a read of a chunk ever waits for
- * the bucket: a store opens, takes backups, proves pieces and collects garbage while the bucket is away. That ends
- * where manifests outgrow half of the disk: whatever then needs one that has left fails while the bucket is away.
+ * The backend for packs that move to a bucket once they are sealed (ADR 23). Every pack keeps its file and index in the store's
+ * folder, where changes become durable without a request. A {@link BucketUploader} uploads them later and punches holes for the
+ * uploaded chunks. So only chunk reads wait for the bucket: opening, backups, completeness checks and GC work while it is
+ * unreachable. The exception is when manifests outgrow half of the disk: operations that need an evicted one then depend on the
+ * bucket.
  *
  * <p>The {@link PackLocationMap} of a pack says which of its bytes are where.
  */
@@ -144,7 +144,7 @@ final class BucketPackBackend implements PackBackend {
         while (true) {
             if (isHere(map, offset, target.length)) {
                 local.read(pack, offset, target);
-                map = maps.of(pack); // the mover may have made holes meanwhile
+                map = maps.of(pack); // the uploader may have made holes meanwhile
                 if (isHere(map, offset, target.length)) {
                     return;
                 }

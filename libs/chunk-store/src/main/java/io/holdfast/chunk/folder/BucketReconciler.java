@@ -12,9 +12,8 @@ import java.util.Comparator;
 import java.util.List;
 
 /**
- * Compares a listing of the bucket with the store's maps. It finds what the bucket has lost, and deletes what is of
- * no use any more. It deletes an object only where it has just seen the newer one that took its place, so whatever
- * it does not understand stays. What a lock keeps is tried again the next time. Used once.
+ * Compares a bucket listing with the store's maps, to find lost objects and delete obsolete ones. An object is deleted only when
+ * its replacement was just seen, so unknown objects are kept. Locked objects are retried next time. Single use.
  */
 final class BucketReconciler {
     /** Of objects to delete; the next time finds the others. */
@@ -29,7 +28,7 @@ final class BucketReconciler {
     private final BitSet hasMap = new BitSet();
     private final List<Replaced> replaced = new ArrayList<>();
 
-    /** @param record the newest copy of the record */
+    /** @param record the newest copy of the cluster state */
     BucketReconciler(Bucket bucket, BucketPackBackend home, ObjectVersion record) {
         this.bucket = bucket;
         this.home = home;

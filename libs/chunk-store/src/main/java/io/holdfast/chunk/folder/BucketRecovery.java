@@ -48,7 +48,7 @@ public final class BucketRecovery {
      *
      * @param bytes of the packs' objects
      * @param newest when the bucket got the last of the packs
-     * @param record when it got the copy of the record; empty when it has none
+     * @param record when it got the copy of the cluster state; empty when it has none
      * @param problems packs that are left out or older than they should be, each in a sentence
      */
     public record Result(

@@ -10,9 +10,8 @@ import java.time.Instant;
 import java.time.InstantSource;
 
 /**
- * Keeps a copy of the store's file {@code RECORD} in its bucket, without which no cluster is recovered from it. A new
- * copy takes the place of the last one. While any pack is locked, one copy of each day is locked for as long. For one
- * thread.
+ * Uploads the store's {@code RECORD} file, which cluster recovery needs, to its bucket. Each copy replaces the previous one. While
+ * any pack is locked, one copy per day is locked for as long. Not thread-safe.
  */
 final class BucketStateCopy {
     private static final Duration LOCK_EVERY = Duration.ofDays(1);

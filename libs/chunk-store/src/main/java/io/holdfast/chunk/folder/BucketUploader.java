@@ -34,12 +34,10 @@ import java.util.function.Predicate;
  *   <li>sends sealed packs, oldest first: the bytes, then the map that makes them count;
  *   <li>writes a smaller object for a pack of which a fifth is dropped;
  *   <li>locks what locked pieces need, as far as that is known ({@link DeferredObjectLocks}, {@link ObjectLockBackfill});
- *   <li>sends the copy of the record ({@link BucketStateCopy});
+ *   <li>sends the copy of the cluster state ({@link BucketStateCopy});
  *   <li>deletes what newer objects have replaced, and looks for what is lost ({@link BucketReconciler}).
  * </ol>
- *
- * So the bucket alone is at every moment a store as a crash could have left it: it never has a PIECE without what
- * that needs.
+ * So the bucket alone is at every moment a store as a crash could have left it: it never has a PIECE without what that needs.
  */
 public final class BucketUploader {
     /** Packs that a round sends or rewrites before the claim is looked at again. */
@@ -135,7 +133,7 @@ public final class BucketUploader {
         return home.settings;
     }
 
-    /** Begins to work; {@code news} is told in a sentence when trouble begins, changes and ends */
+    /** Starts the uploader. {@code news} receives a sentence when a problem begins, changes or ends. */
     public void start(Consumer<String> news) {
         say = news;
         thread.start();

@@ -9,8 +9,8 @@ import java.util.Arrays;
 import java.util.List;
 
 /**
- * A set of byte ranges of a pack, ascending and not adjacent. An object holds such stretches one behind the
- * other; {@link #squeezed} says where. Immutable.
+ * A set of byte ranges of a pack, ascending and not adjacent. An object stores the ranges concatenated; {@link #squeezed} maps the
+ * offsets. Immutable.
  */
 final class ByteRanges {
     static final ByteRanges NONE = of(List.of());

@@ -18,8 +18,8 @@ import java.util.concurrent.ConcurrentHashMap;
 import org.jspecify.annotations.Nullable;
 
 /**
- * All frames of a store in append order, where each id stands, and what has become of each frame. Thread-safe, but one
- * thread at a time adds and publishes.
+ * The index of a store: all frames in append order, with their locations and states. Thread-safe, but one thread at a time adds and
+ * publishes.
  *
  * <p>A frame is a number, from 0, which it keeps until the store is closed. Its id and place are a row of {@link
  * IndexTables}, on disk for all but the newest frames. This class keeps what changes: a few bits for each frame, and
@@ -385,7 +385,7 @@ final class ChunkIndex {
         return packs.get(BinarySearch.first(0, packs.size(), i -> packs.get(i).end > number));
     }
 
-    /** The number that the id of this frame had before its damage was mended; its own if there was none. */
+    /** The number that the id of this frame had before its damage was repaired; its own if there was none. */
     int first(int number) {
         return putBack.getOrDefault(number, number);
     }

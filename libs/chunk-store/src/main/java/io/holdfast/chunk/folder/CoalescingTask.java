@@ -1,6 +1,6 @@
 package io.holdfast.chunk.folder;
 
-/** A task that runs on request, in one thread at a time. Who asks while it is being done has it done once more. Thread-safe. */
+/** A task that runs on request, in one thread at a time. A request during a run causes one more run. Thread-safe. */
 final class CoalescingTask {
     private final String name;
     private final boolean beside;

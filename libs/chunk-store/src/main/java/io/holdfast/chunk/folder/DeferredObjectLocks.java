@@ -15,9 +15,9 @@ import java.util.TreeSet;
 import java.util.stream.Collectors;
 
 /**
- * The packs with a locked piece whose manifest is very large, or has to be read from the bucket. Those walks go on between the mover's other work,
- * oldest pack first, so no pack waits for them. The file {@value #FILE} lists the packs, a number a line; after a restart their
- * walks begin anew. For one thread.
+ * The queue of packs with a locked piece whose manifest is very large or must be read from the bucket. Their walks are interleaved
+ * with the uploader's other work, oldest first, so uploads never wait for them. The file {@value #FILE} lists one pack number per
+ * line; walks start over after a restart. Not thread-safe.
  */
 final class DeferredObjectLocks {
     static final String FILE = BucketAttachment.FILE + ".late";

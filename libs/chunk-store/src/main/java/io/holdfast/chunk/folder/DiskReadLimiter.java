@@ -6,9 +6,9 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.locks.LockSupport;
 
 /**
- * Limits concurrent pack reads to half of the carrier threads of virtual threads. A virtual thread keeps its carrier while it waits for a
- * disk. With all of them taken, a node's lease, API and jobs would stand still, while Raft's own threads keep another site from taking
- * over. Who waits here keeps no carrier, and is served in the order of coming. Thread-safe.
+ * Limits concurrent pack reads to half of the carrier threads of virtual threads. Disk I/O pins a carrier. With all carriers
+ * pinned, the node's lease, API and jobs would stall while Raft's own threads still prevent a failover. Waiters release their
+ * carrier and are served in FIFO order. Thread-safe.
  */
 final class DiskReadLimiter {
     static final int ALL =

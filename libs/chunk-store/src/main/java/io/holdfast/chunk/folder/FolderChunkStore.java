@@ -71,22 +71,22 @@ import org.jspecify.annotations.Nullable;
 public final class FolderChunkStore implements CollectableStore {
 
     /**
-     * How a store is kept; may change between two openings.
+     * A store's settings, which may change between openings.
      *
      * @param packBytes a pack that would grow beyond it is sealed and a new one begun; a larger frame
      *     gets a pack of its own. 4 KiB to 1 GiB
-     * @param collection how patient its collector is
+     * @param collection the garbage collector's timing
      */
     public record Options(int packBytes, GcState.Config collection) {
         /** Packs of 256 MiB. */
         public static final Options DEFAULT = new Options(256 << 20);
 
-        /** The usual patience. */
+        /** Uses the default garbage collection timing. */
         public Options(int packBytes) {
             this(packBytes, GcState.Config.DEFAULT);
         }
 
-        /** So many frames are worth a run of the index: 131,072 with the usual packs. */
+        /** The number of frames per index run: 131,072 with the default pack size. */
         int runFrames() {
             return Math.max(16, packBytes >> 11);
         }
@@ -100,7 +100,7 @@ public final class FolderChunkStore implements CollectableStore {
         }
     }
 
-    /** How the names begin of the files in a store's folder in which its node keeps the cluster's record. */
+    /** The name prefix of the files in a store's folder that hold its node's copy of the cluster state. */
     public static final String RECORD = "RECORD";
 
     private final PackBackend home;
@@ -267,8 +267,8 @@ public final class FolderChunkStore implements CollectableStore {
     }
 
     /**
-     * Says who is told, from any thread, when a run of the index is made again or cannot be written. That loses nothing,
-     * but speaks of the disk. What has happened since opening is told at once.
+     * Sets the listener, called from any thread, for index runs that are rebuilt or cannot be written. No data is lost, but the
+     * disk may be failing. Events since opening are delivered immediately.
      */
     public void tellOfIndex(Consumer<String> listener) {
         news.listen(listener);
@@ -279,7 +279,7 @@ public final class FolderChunkStore implements CollectableStore {
         index.awaitUpkeep();
     }
 
-    /** Who sends the sealed packs to the store's bucket, once it is started; empty for a store on disk. */
+    /** The uploader for the store's bucket, once started; empty for a store on disk. */
     public Optional<BucketUploader> bucket() {
         return mover;
     }
@@ -377,7 +377,7 @@ public final class FolderChunkStore implements CollectableStore {
         return with == null ? view : new ReadRepairFrames(view, with, budget);
     }
 
-    /** Says who puts back what {@link #mendedFrames} find damaged. */
+    /** Sets the repairer for damage that {@link #mendedFrames} finds. */
     public void mendWith(FrameRepairer other) {
         repairer = other;
     }
@@ -401,7 +401,7 @@ public final class FolderChunkStore implements CollectableStore {
                 : collector.mark(order, expired, ended, marking);
     }
 
-    /** Says who knows whether this store is a member of a pool. */
+    /** Sets the source of this store's pool membership. */
     public void poolWith(PoolMembership pool) {
         pooling = pool;
     }
@@ -543,7 +543,7 @@ public final class FolderChunkStore implements CollectableStore {
         writer.close();
     }
 
-    /** Lets go of all files as they are, without a sync: what the end of a process does. */
+    /** Closes all files without syncing, as a process exit would. */
     void abandon() throws IOException {
         mover.ifPresent(BucketUploader::close);
         writer.abandon();

@@ -43,9 +43,8 @@ import java.util.function.Consumer;
 import java.util.function.Predicate;
 
 /**
- * Carries out what {@code GcStateMachine} decides for a folder. Its monitor guards the fates of all frames:
- * a frame is pinned or deleted, never both. Walks and files are worked on outside of it, one mark or
- * sweep at a time.
+ * Executes the decisions of {@code GcStateMachine} on a folder. Its monitor guards all frames' GC states, so a frame is never both
+ * pinned and deleted. Walks and file I/O run outside it, one mark or sweep at a time.
  *
  * <p><b>Durability of a sweep.</b> A deleted frame is missing from the moment of the decision. On disk it
  * leaves with the index of its pack, which is replaced as a whole; later packs first, so that a crash
@@ -78,7 +77,7 @@ final class FolderGcExecutor {
     /** Deleted, and still in the index of their pack. */
     private final BitSet leaving = new BitSet();
 
-    /** What the last mark has reached; only the mark or sweep under way uses it. */
+    /** What the last mark has reached; only the mark or sweep in progress uses it. */
     private BitSet marked = new BitSet();
 
     /** The PIECE frames that the last mark has not reached; used as {@link #marked} is. */

@@ -22,8 +22,8 @@ import java.util.function.Function;
 import java.util.stream.Gatherers;
 
 /**
- * Reads what a store's {@link PackBackend} holds, and says what should be done about it. Changes nothing. One pack at a time
- * is in memory: a store may have more frames than fit there with all that an index says of them.
+ * Scans a store's {@link PackBackend} and reports the recovery actions needed, without changing anything. Loads one pack at a time,
+ * since the index entries of all packs may not fit in memory.
  */
 final class FolderLoader {
     /** So much of the end of an index is read to compare it with a run: less would be no faster. */

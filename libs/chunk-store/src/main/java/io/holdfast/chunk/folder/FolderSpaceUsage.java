@@ -17,8 +17,8 @@ import java.util.Map;
 import java.util.TreeMap;
 
 /**
- * Accounts for the files in a store's folder at one moment: their lengths, and the reason for each byte outside a durable frame. Changes
- * nothing; for one thread.
+ * Accounts for the files in a store's folder at one moment: their lengths, and the reason for each byte outside a durable frame.
+ * Changes nothing; not thread-safe.
  *
  * <p>A length counts holes, which stand in a group of their own. What a file gains or loses after the
  * moment is not in it. Files that may not be looked at, and folders themselves, have no bytes here.

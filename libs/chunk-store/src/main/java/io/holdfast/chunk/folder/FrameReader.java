@@ -8,7 +8,7 @@ import java.io.IOException;
 import java.nio.file.Path;
 
 /**
- * Reads the frames of an open store, and checks each by its id. What it finds damaged counts as missing from then on. Thread-safe.
+ * Reads frames from an open store and verifies them against their ids. Damaged frames count as missing from then on. Thread-safe.
  *
  * @param folder of the store, for messages
  */

@@ -5,8 +5,8 @@ import io.holdfast.chunk.FrameKind;
 import java.nio.ByteBuffer;
 
 /**
- * The frames of some packs that follow one another, in the order of the log: a row for each, counted from 0. A table
- * is in the heap ({@link HeapFrameTable}) or in a file ({@link IndexRunFile}). Thread-safe.
+ * An index table for consecutive packs: one row per frame, in log order, numbered from 0. A table is in the heap
+ * ({@link HeapFrameTable}) or in a file ({@link IndexRunFile}). Thread-safe.
  */
 interface FrameTable extends AutoCloseable {
     /** How many rows it has. */

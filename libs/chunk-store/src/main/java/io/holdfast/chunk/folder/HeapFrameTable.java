@@ -3,8 +3,8 @@ package io.holdfast.chunk.folder;
 import java.util.Arrays;
 
 /**
- * An append-only chained hash table of frames in the heap, for packs that are too new or too few for a file. Room for
- * a row takes 52 bytes, and is doubled when it is used up. Rows whose hashes end alike are chained, the newest first.
+ * An append-only chained hash table of frames in the heap, for packs that are too new or too few for a file. Each slot takes 52
+ * bytes, and capacity doubles when full. Rows with the same low hash bits are chained, newest first.
  */
 final class HeapFrameTable implements FrameTable {
     /** What a row takes at most, with the room beside it that is not used yet. */

@@ -15,16 +15,16 @@ import java.util.List;
 import java.util.UUID;
 
 /**
- * A run, {@code index/0000000001-0000000042.run}: a table of frames in a file, which says what the indexes of these
- * packs say, and where each id stands. Written once, and read through a mapping.
+ * An index run, such as {@code index/0000000001-0000000042.run}: an on-disk frame table that merges the indexes of a range of packs
+ * and supports lookup by id. Written once, and memory-mapped for reading.
  *
  * <p>The rows are sorted by the high 39 bits of their salted hash, and that order is cut into buckets of about 16. A
  * look-up reads one bucket of the filter, which has 16 more bits of each hash: they turn away all but one in 4,000 of the
  * ids that are absent. Only then it reads a place and a row. The filter takes 2.5 bytes a frame and should stay in
  * memory; the other 52 bytes need not.
  *
- * <p>Every answer is made of bytes that were checked for this answer, also "it is not here". So opening reads the summary
- * alone, and what rots later is found as well. Checks are {@link IdWords#mix} over the salt, the place and the bytes.
+ * <p>Every lookup, including a miss, verifies the bytes it uses. So opening reads only the summary, and later corruption is still
+ * detected. Checksums are {@link IdWords#mix} over the salt, the position and the bytes.
  *
  * <p>Layout, version 1; numbers are big-endian:
  *

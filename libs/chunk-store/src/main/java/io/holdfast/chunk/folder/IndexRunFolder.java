@@ -19,9 +19,9 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The folder {@code index} of a store, which has its runs. A run is believed only when the packs that it names are the
- * store's, each with the very index and length that the run was made from. So it does not matter which runs a crash, an
- * older program or a person leaves here, nor in which order they became durable.
+ * Manages the runs in a store's {@code index} folder. A run is used only if its packs belong to the store and still have the index
+ * and length it was built from. Leftovers of a crash, an older release or a user are therefore harmless, as is the order in which
+ * runs became durable.
  */
 final class IndexRunFolder {
     static final String NAME = "index";

@@ -23,10 +23,10 @@ import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The rows of all frames of a store, by number and by id: tables that follow one another as their packs do. Thread-safe.
+ * Looks up a store's frames by number or id, in a sequence of tables ordered like their packs. Thread-safe.
  *
- * <p>New frames go into a table in the heap. When that has {@code runFrames} rows, the next pack begins another one.
- * All upkeep is one step, which writes a run and puts it in the place of some neighbours:
+ * <p>New frames go into a table in the heap. When that has {@code runFrames} rows, the next pack begins another one. All compaction
+ * is one step, which writes a run and puts it in the place of some neighbours:
  *
  * <pre>
  * in the place of                                    from
@@ -36,8 +36,8 @@ import org.jspecify.annotations.Nullable;
  * a run that was found rotten                        the indexes of its packs, at once
  * </pre>
  *
- * <p>One thread does the first kind, and another the rest. No step changes a number or an answer, so each may fail or be left out. Readers take no lock that is held while a
- * disk is waited for: one whose run is closed under him asks again.
+ * <p>One thread does the first kind, and another the rest. No step changes a number or an answer, so each may fail or be left out.
+ * Readers take no lock that is held while a disk is waited for: they retry if their run is closed concurrently.
  */
 final class IndexTables {
     private static final int MOST_RUN_FRAMES = 1 << 23;
@@ -407,7 +407,7 @@ final class IndexTables {
         }
     }
 
-    /** Waits until no upkeep is under way. */
+    /** Waits until no upkeep is in progress. */
     void awaitUpkeep() throws InterruptedException {
         freeing.await();
         merging.await();

@@ -13,12 +13,12 @@ import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Bounds the cost of walking manifests that only the bucket has. A client chooses the order of its nodes, and can make each
- * one miss the {@link BucketCache}. So once as many nodes of a pack were missed as the pack has blocks, all of them are
- * read in order into a sparse file without a name. In whatever order, a walk then reads each pack about twice.
+ * Bounds the cost of walking manifests that only the bucket has. A client can order its nodes so that each misses the
+ * {@link BucketCache}. So once a pack has had as many misses as it has blocks, all its nodes are read sequentially into an unnamed
+ * sparse file. A walk in any order then reads each pack about twice.
  *
- * <p>The file takes half of the disk's free room at most, and goes when it is no longer used. Thread-safe; nobody waits here for
- * another one's request.
+ * <p>The file uses at most half of the free disk space and is deleted when unused. Thread-safe; callers never wait for each other's
+ * requests.
  */
 final class ManifestNodeCache {
     private final Path folder;

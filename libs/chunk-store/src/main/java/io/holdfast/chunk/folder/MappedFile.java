@@ -12,8 +12,8 @@ import java.nio.channels.FileChannel;
 import java.nio.file.Path;
 
 /**
- * A file that is mapped into memory twice, to be read by any thread. The kernel reads ahead of whoever touches a mapping.
- * That makes a walk fast; but a look-up wants one page, and would push a hundred useful ones out of a small memory.
+ * A file that is memory-mapped twice, readable by any thread. Kernel read-ahead speeds up scans, but for a single-page lookup it
+ * would evict a hundred useful pages.
  *
  * @param inOrder for walks
  * @param atRandom the same bytes, of which the kernel reads only the page that is touched

@@ -5,9 +5,9 @@ import java.util.concurrent.TimeUnit;
 import java.util.function.LongSupplier;
 
 /**
- * Reads NODE frames so that a walk takes one seek for a megabyte of a pack, and not one for each node. Linux reads ahead, but a walk
- * goes backwards, or in any order that a client has chosen. So a read that has taken as long as a seek brings the megabyte around
- * it into the page cache, which takes about as long again. From flash and from memory nothing more is read. Thread-safe.
+ * Read-ahead for NODE frames, so that a walk costs one seek per megabyte instead of one per node. Linux reads ahead only forwards,
+ * but walks go backwards or in a client-chosen order. So a read as slow as a seek loads the surrounding megabyte into the page
+ * cache, which takes about as long again. Reads from flash or memory trigger nothing. Thread-safe.
  *
  * @param clock in nanoseconds
  */

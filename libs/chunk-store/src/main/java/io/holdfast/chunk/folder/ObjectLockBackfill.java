@@ -7,8 +7,8 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 
 /**
- * Goes once through the packs that were sent before the bucket was seen to have object lock, newest first, and has their backups
- * locked. The file {@value #FILE} has the next pack, or 0 at the end; without it, all is gone through again. For one thread.
+ * Locks the backups in packs that were uploaded before object lock was detected, in one pass, newest first. The file {@value #FILE}
+ * holds the next pack, or 0 when done; if it is missing, the pass restarts. Not thread-safe.
  */
 final class ObjectLockBackfill {
     static final String FILE = BucketAttachment.FILE + ".catchup";

@@ -17,13 +17,12 @@ import java.util.List;
 import java.util.Map;
 
 /**
- * Finds out which packs the locked pieces of a store need, and until when. A lock ends at a round time, up to an
- * eighth of its length and at most a week later than it must. So many backups in a row ask for the same time, and
- * what they share is walked, and locked in the bucket, once for all of them. A walk keeps frames by number,
- * however a client has nested them.
+ * Computes which packs a store's locked pieces need, and until when. Lock expiry is rounded up by at most an eighth of its duration
+ * or a week, so consecutive backups share one expiry and their common data is walked and locked once. A walk tracks frames by
+ * number, at any nesting depth.
  *
- * <p>Nodes that only the bucket has take a request each, and a thief chooses how many there are. So no walk reads more than
- * {@value #FAR_READS} of them at a time, nor more than {@value #STEPS} others. For one thread.
+ * <p>Each node that is only in the bucket costs a request, and a compromised client controls their number. So one step of a walk
+ * reads at most {@value #FAR_READS} of them and {@value #STEPS} others. Not thread-safe.
  */
 final class ObjectLockPlanner {
     private static final Duration LONGEST_STEP = Duration.ofDays(7);

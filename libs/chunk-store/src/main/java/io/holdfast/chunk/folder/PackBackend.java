@@ -9,8 +9,8 @@ import java.util.List;
 import java.util.SortedSet;
 
 /**
- * The storage backend for packs: numbered byte sequences that grow until they are sealed with an index. A home knows nothing of frames.
- * The index of all frames, pins, group commit, recovery and the proof of a piece stand above it, and are the same for every home.
+ * The storage backend for packs: numbered byte sequences that grow until they are sealed with an index. A backend knows nothing of frames. The
+ * index of all frames, pins, group commit, recovery and the proof of a piece are layered on top, and are the same for every backend.
  *
  * <pre>
  * append to the tail   appendTo         the bytes are durable after Appender.sync,
@@ -22,9 +22,8 @@ import java.util.SortedSet;
  *                      drop             a whole pack; durable after syncNames
  * </pre>
  *
- * <p>Packs are numbered from 1. A home is thread-safe, and an interrupt of one caller must not disturb
- * another. The store tells a home's failures apart by {@link #isFull}, {@link #isLost} and {@link
- * NotOpened}. Every adapter passes {@code PackBackendContractTest}.
+ * <p>Packs are numbered from 1. A backend is thread-safe, and an interrupt of one caller must not disturb another. The store tells a backend's
+ * failures apart by {@link #isFull}, {@link #isLost} and {@link NotOpened}. Every implementation passes {@code PackBackendContractTest}.
  */
 interface PackBackend extends Closeable {
     /** Opens a pack to write at its end, which is set to {@code length}; creates the pack if absent. */
@@ -151,7 +150,7 @@ interface PackBackend extends Closeable {
         }
     }
 
-    /** True when there is no room: out of space, quota, or the process's file size limit. */
+    /** True when there is no space: out of space, quota, or the process's file size limit. */
     static boolean isFull(IOException e) {
         String message = String.valueOf(e.getMessage());
         return message.contains("No space left on device")

@@ -12,8 +12,8 @@ import java.util.concurrent.locks.ReentrantLock;
 import java.util.function.BiConsumer;
 
 /**
- * The {@link PackLocationMap}s of a store: their files, and the few that were used last. A map that another process has
- * changed is read again, so a store may be read while it runs. Thread-safe.
+ * Persists a store's {@link PackLocationMap}s and caches the most recently used. A map that another process has changed is read
+ * again, so a store may be read while it runs. Thread-safe.
  */
 final class PackLocationMaps {
     static final String SUFFIX = ".map";

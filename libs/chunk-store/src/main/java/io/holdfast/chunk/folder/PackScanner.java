@@ -18,9 +18,9 @@ import java.util.List;
  * record is a torn tail, to be cut off. Cutting can lose only bytes that are of no use any more, and
  * one flipped bit never costs the frames behind it.
  *
- * <p>A frame's body is a client's word, and may look like records. So a frame whose record header is
- * whole is never looked into, and after damage only a header with the store's stamp counts. Where no
- * stamp is known, whole frames are still salvaged, but nothing else that was found is believed.
+ * <p>A frame's body is untrusted client data, and may look like records. So a frame whose record header is whole is never looked
+ * into, and after damage only a header with the store's stamp counts. Where no stamp is known, whole frames are still salvaged, but
+ * nothing else that was found is trusted.
  */
 final class PackScanner {
     private static final int SEARCH_BYTES = 1 << 20;

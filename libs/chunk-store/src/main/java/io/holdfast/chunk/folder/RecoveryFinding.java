@@ -1,8 +1,8 @@
 package io.holdfast.chunk.folder;
 
 /**
- * A problem that was found and handled while a store was opened. A finding is news for an operator, and those
- * of damage are work for repair from the other site.
+ * A problem that was found and handled while a store was opened. Findings are reported to the operator, and damage is repaired from
+ * the other site.
  *
  * @param kind what it is
  * @param message names the file, the offset, what was done

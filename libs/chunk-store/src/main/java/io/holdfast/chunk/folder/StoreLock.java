@@ -10,9 +10,8 @@ import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 
 /**
- * One opening of a store's folder at a time: a lock on its file {@code LOCK} against other processes,
- * and a set against this one, because a second channel on the file would drop the first one's lock
- * when it is closed (POSIX).
+ * An exclusive lock on a store's folder. A lock on the file {@code LOCK} excludes other processes. An in-memory set excludes this
+ * one, because closing a second channel would release the first one's lock (POSIX).
  */
 final class StoreLock implements Closeable {
     static final String NAME = "LOCK";

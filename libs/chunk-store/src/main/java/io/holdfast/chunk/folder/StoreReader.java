@@ -20,10 +20,9 @@ import java.util.TreeMap;
 import java.util.function.IntConsumer;
 
 /**
- * The frames in a store's folder, read without opening the store: it takes no lock and changes nothing, so the
- * store may be running, or mounted read-only. It sees what was there when it began; what a sweep removes
- * later reads as damaged. It reads the store's runs; a frame that none has takes 55 bytes of heap.
- * For one thread.
+ * Reads a store's frames without locking or modifying it, so the store may be running or mounted read-only. Sees the frames present
+ * at its creation; those swept later read as damaged. Uses the store's index runs; each frame outside them takes 55 bytes of heap.
+ * Not thread-safe.
  */
 public final class StoreReader implements Closeable {
     /** A pack more than this fills the room of a table in the heap, and does not double it. */

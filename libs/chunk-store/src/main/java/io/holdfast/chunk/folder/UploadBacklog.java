@@ -22,8 +22,8 @@ import java.util.concurrent.TimeUnit;
 import java.util.stream.IntStream;
 
 /**
- * The pending work of the {@link BucketUploader}, by pack. All of it follows from the files of the store, and is made anew of
- * them at each opening. A pack with nothing to do takes four bytes here. Thread-safe.
+ * The pending work of the {@link BucketUploader}, by pack. Rebuilt from the store's files on every open. An idle pack takes four
+ * bytes. Thread-safe.
  */
 final class UploadBacklog {
     /** Of a file system. */
@@ -107,7 +107,7 @@ final class UploadBacklog {
         var _ = member ? packs.add(map.pack) : packs.remove(map.pack);
     }
 
-    /** A read of the bucket has failed: the mover is to look whether it answers, or what it lacks. */
+    /** A read of the bucket has failed: the uploader is to look whether it answers, or what it lacks. */
     synchronized void readFailed(boolean objectIsLost) {
         doubted = true;
         missed |= objectIsLost;

@@ -21,7 +21,7 @@ public interface CollectableStore extends ChunkStore {
      * @param ended jobs whose other whole pieces are no roots either
      * @return what was decided, the last effect telling it
      * @throws StoreException.Corrupt when a node cannot be read; nothing was marked
-     * @throws IllegalStateException while another mark or sweep is under way
+     * @throws IllegalStateException while another mark or sweep is in progress
      */
     List<GcEffect> mark(GcEvent.Order order, Set<ChunkId> expired, EndedJobs ended)
             throws IOException;
@@ -31,7 +31,7 @@ public interface CollectableStore extends ChunkStore {
      * back where much of a pack is garbage. After a failure what was removed stays removed, and the
      * next sweep goes on.
      *
-     * @throws IllegalStateException while another mark or sweep is under way
+     * @throws IllegalStateException while another mark or sweep is in progress
      */
     List<GcEffect> sweep(GcEvent.Order order, GcEvent.Standing standing) throws IOException;
 
@@ -56,8 +56,8 @@ public interface CollectableStore extends ChunkStore {
     GcStatus collected();
 
     /**
-     * Why every byte of the store's files stays or goes. Reads every node; changes nothing. What is
-     * written, deleted or replaced meanwhile may be counted as it was before or after.
+     * Explains why each byte of the store's files is kept or deleted. Reads every node; changes nothing. What is written, deleted
+     * or replaced meanwhile may be counted as it was before or after.
      *
      * @param order the order that a sweep would be given now
      * @param fates of a PIECE frame, whether it stays, and why in a few words

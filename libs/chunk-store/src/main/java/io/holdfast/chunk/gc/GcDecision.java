@@ -3,7 +3,7 @@ package io.holdfast.chunk.gc;
 import java.util.List;
 
 /**
- * What a collector decided.
+ * The result of one step of the GC state machine.
  *
  * @param state its next state; take it only together with the effects
  * @param effects what to do, in this order

@@ -4,14 +4,14 @@ import io.holdfast.standard.Epoch;
 import java.util.List;
 import java.util.Set;
 
-/** What the store has to do, in the order of the decision, each finished before the next begins. */
+/** An action that the GC state machine requests. The store executes them sequentially, in order. */
 public sealed interface GcEffect {
-    /** Make this epoch durable: no order of a lower one is obeyed any more. */
+    /** Make this epoch durable: no order of a lower one is accepted any more. */
     record PersistFence(Epoch epoch) implements GcEffect {}
 
     /**
-     * Take the roots and the end of the log now, visit what they reach, resurrect every fossil among
-     * it; then tell {@code Walked} or {@code WalkFailed}.
+     * Take the roots and the end of the log now, visit what they reach, resurrect every fossil among it; then report {@code Walked}
+     * or {@code WalkFailed}.
      */
     record Walk(long run) implements GcEffect {}
 
@@ -29,8 +29,8 @@ public sealed interface GcEffect {
     }
 
     /**
-     * Delete the fossils of these runs at once: durable before a byte of them is overwritten. What
-     * was resurrected meanwhile stays. Then tell {@code Emptied}.
+     * Delete the fossils of these runs at once: durable before a byte of them is overwritten. What was resurrected meanwhile stays.
+     * Then report {@code Emptied}.
      */
     record Delete(Set<Long> runs) implements GcEffect {
         /** Copies the set. */

@@ -5,7 +5,7 @@ import java.util.Set;
 import java.util.TreeSet;
 import java.util.UUID;
 
-/** What a store's collector is told. */
+/** An input to a store's GC state machine. */
 public sealed interface GcEvent {
     /** The store was opened: the sessions and marks of the process before are no more. */
     record Opened() implements GcEvent {}
@@ -57,7 +57,7 @@ public sealed interface GcEvent {
      * @param role its role, for the message
      * @param outOfSyncMillis how long replication has not been SYNC; 0 when it is
      * @param forced whether the epoch was forced, and the peer is neither reconciled nor declared lost
-     * @param pins rehearsals and returns under way that must find everything, by name
+     * @param pins rehearsals and returns in progress that must find everything, by name
      */
     record Standing(
             boolean settled, String role, long outOfSyncMillis, boolean forced, Set<String> pins) {

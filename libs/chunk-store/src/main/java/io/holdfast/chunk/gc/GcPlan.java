@@ -15,7 +15,7 @@ import java.util.function.IntConsumer;
 import java.util.function.IntToLongFunction;
 
 /**
- * Why every byte of a store stays or goes. Pure; reads nodes by the graph.
+ * Explains why each byte of a store is kept or deleted. Pure; reads nodes by the graph.
  *
  * @param frames frames whose bytes the store has
  * @param bytes of all groups: the lengths of all files of the store, holes included

@@ -13,14 +13,14 @@ import java.util.TreeSet;
 import java.util.UUID;
 
 /**
- * What one store's collector remembers. Only {@code fence} is durable; the rest is lost with the
- * process, and {@link GcEvent.Opened} says so.
+ * The state of one store's garbage collector. Only {@code fence} is durable; the rest is lost with the process, and
+ * {@link GcEvent.Opened} says so.
  *
- * @param config what it was told once
- * @param fence highest epoch whose order was obeyed
+ * @param config its fixed configuration
+ * @param fence highest epoch whose order was accepted
  * @param lastRun number of the last mark whose fossils were made
  * @param runs marks that still have fossils, in rising number
- * @param walk the mark under way
+ * @param walk the mark in progress
  * @param sessions sessions open now
  */
 public record GcState(
@@ -34,7 +34,7 @@ public record GcState(
     public static final int MAX_RUNS = 16;
 
     /**
-     * What a collector is told once.
+     * A collector's fixed configuration.
      *
      * @param grace how long a fossil waits between its first and its second mark
      * @param maxSkew from which disagreement of clocks on nothing is marked or swept
@@ -73,7 +73,7 @@ public record GcState(
     }
 
     /**
-     * A mark under way.
+     * A mark in progress.
      *
      * @param number of the run that it becomes
      * @param order the order

@@ -12,9 +12,8 @@ import java.util.TreeSet;
 import java.util.UUID;
 
 /**
- * Decides when one store may mark and sweep: {@code step(state, event)} gives the next
- * state and the effects. Pure; the state is the shell's to keep, and two events must not be stepped at
- * once. What every frame is meanwhile stands in {@link FrameGcStates}.
+ * Decides when a store may mark and sweep: {@code step(state, event)} returns the next state and the effects. Pure; the caller
+ * keeps the state and must serialize events. Per-frame states are in {@link FrameGcStates}.
  *
  * <table>
  * <caption>A frame's way; r and s are runs, s after r</caption>

@@ -11,10 +11,9 @@ import java.util.Map;
 import java.util.UUID;
 
 /**
- * Decides which part pieces a store still needs; the cluster state does not list them. A
- * part piece goes when a whole piece of the same client and source has followed it, when a later one of its own
- * job has, which holds all that it held, and after a month in any case. A time that is still to come was made by no
- * node: it neither ends nor keeps anything. Keeps some 100 bytes of each. Pure; for one thread.
+ * Decides which part pieces a store still needs; the cluster state does not list them. A part piece is dropped once a complete
+ * piece of the same client and source follows it, or a later piece of its own job (a superset), or after a month. Future timestamps
+ * cannot come from a node, so they neither expire nor keep anything. About 100 bytes per piece. Pure; not thread-safe.
  */
 public final class PartPieceRetention {
     private static final long KEPT_MICROS = Duration.ofDays(30).toMillis() * 1000;

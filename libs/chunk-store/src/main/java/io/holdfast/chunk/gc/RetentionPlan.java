@@ -20,8 +20,8 @@ import java.util.UUID;
 import java.util.function.Function;
 
 /**
- * Which data pieces expire, each with the reason why it stays or goes. Pure. All times are the active
- * leader's; a client's clock is not among the arguments.
+ * Decides which data pieces expire, with a reason for each. Pure. All times are the active leader's; a client's clock is not among
+ * the arguments.
  *
  * <table>
  * <caption>The first line that fits a piece decides</caption>

@@ -16,9 +16,8 @@ import java.util.function.Function;
 import java.util.function.Predicate;
 
 /**
- * Which data pieces expire at which site, when each has a retention of its own (G5). Pure. What one site
- * would do by itself says {@link RetentionPlan}, which counts what is still at that site; this puts the two
- * together:
+ * Decides which pieces expire at which site when retention differs by site (G5). Pure. {@link RetentionPlan} evaluates each site on
+ * the pieces it still has; this class combines the two results:
  *
  * <table>
  * <caption>A site's verdict EXPIRE becomes KEEP when one of these fits</caption>

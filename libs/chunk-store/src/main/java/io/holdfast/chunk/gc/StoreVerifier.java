@@ -25,17 +25,17 @@ import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Verifies a store, or some of its pieces, on request, and reports what is damaged or missing. It
- * goes as fast as the disk gives, in one thread, and ends when nobody has asked for {@link #LEASE}.
+ * Verifies a store, or some of its pieces, on request, and reports what is damaged or missing. Runs unthrottled in one thread, and
+ * stops when it has not been polled for {@link #LEASE}.
  *
- * <p>Thread-safe; one run at a time. Memory: a bit or two for each frame of the store, four bytes for each
- * child of the nodes between a piece and where it is, and what is hurt.
+ * <p>Thread-safe; one run at a time. Memory: a bit or two for each frame of the store, four bytes for each child of the nodes
+ * between a piece and where it is, and the damage found.
  */
 public final class StoreVerifier implements AutoCloseable {
-    /** How long a run goes on without being asked how far it is. */
+    /** How long a run continues without being polled. */
     public static final Duration LEASE = Duration.ofMinutes(1);
 
-    /** How many hurt frames it remembers; with more it ends, and says so. */
+    /** How many damaged frames it remembers; with more it ends, and says so. */
     public static final int MAX_HURT = 100_000;
 
     private static final int BATCH = 256;
@@ -57,7 +57,7 @@ public final class StoreVerifier implements AutoCloseable {
      * @param found damaged or missing frames that it met
      * @param left of them, those that are not whole here now
      * @param pieces PIECE frames with something below them that is not whole here, at most 1,000
-     * @param problem why it ended early, what it had no room for, or that the store has failed; else empty
+     * @param problem why it ended early, what it had no space for, or that the store has failed; else empty
      */
     public record Progress(
             boolean ended,
@@ -77,9 +77,9 @@ public final class StoreVerifier implements AutoCloseable {
     /**
      * Verifies {@code store}, which stays the caller's.
      *
-     * @param repairer puts back what is hurt, where that is asked for
-     * @param expected PIECE frames that should be here, as the record has them now; where it throws, a
-     *     run over the whole store ends with that problem
+     * @param repairer puts back what is damaged, where that is asked for
+     * @param expected PIECE frames that should be here, as the cluster state has them now; where it throws, a run over the whole
+     *     store ends with that problem
      */
     public StoreVerifier(
             CollectableStore store, FrameRepairer repairer, Supplier<Set<ChunkId>> expected) {
@@ -91,10 +91,10 @@ public final class StoreVerifier implements AutoCloseable {
     /**
      * Begins a run, or says how far it is.
      *
-     * @param id of the run. Whoever asks for the same as a run that is under way joins it
+     * @param id of the run. Whoever asks for the same as a run that is in progress joins it
      * @param pieces PIECE frames to read with all below them; none: the whole store
-     * @param heals whether what is hurt is put back from the other site
-     * @return empty when a run that was ordered otherwise is under way
+     * @param heals whether what is damaged is put back from the other site
+     * @return empty when a run that was ordered otherwise is in progress
      */
     public synchronized Optional<Progress> verify(
             UUID id, Collection<ChunkId> pieces, boolean heals) {

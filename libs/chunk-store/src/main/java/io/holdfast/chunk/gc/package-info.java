@@ -1,8 +1,7 @@
 /**
- * What may go, decided without a clock, a file or a thread: {@code RetentionPlan} which data pieces
- * expire, {@code SiteRetentionPlan} at which site, {@code GcStateMachine} when a store may mark and sweep, {@code FrameGcStates} what every frame is
- * meanwhile, {@code ReachableFrames} what a mark finds. The store and the joint simulation run these same
- * classes. The rules and their reasons are in {@code GC.md} of this module.
+ * Retention and garbage collection logic, free of clocks, files and threads. {@code RetentionPlan} decides which pieces expire,
+ * {@code SiteRetentionPlan} at which site, and {@code GcStateMachine} when a store may mark and sweep. {@code FrameGcStates} tracks
+ * each frame. The store and the simulation run the same classes. See this module's {@code GC.md} for the rules and their reasons.
  */
 @NullMarked
 package io.holdfast.chunk.gc;

@@ -20,10 +20,9 @@ import java.util.function.Predicate;
 import java.util.stream.Collectors;
 
 /**
- * Boots a node from an MBR file: the MBR says which nodes there are and at which
- * addresses; this machine is the node whose address it can bind. What is this node's own (data folder,
- * certificates, ports of catalog and storage) stands in its {@code node.yml}: the one that is named,
- * else the one beside the MBR, else {@code nodes/ID/node.yml} beside it, as {@code init} writes them.
+ * Boots a node from an MBR file: the MBR says which nodes there are and at which addresses; this machine is the node whose address
+ * it can bind. Node-specific configuration (data folder, certificates, ports of catalog and storage) is in its {@code node.yml}:
+ * the one that is named, else the one beside the MBR, else {@code nodes/ID/node.yml} beside it, as {@code init} writes them.
  *
  * <p>The file that is named becomes the node's copy, which it rewrites. Its signature is verified when
  * the node opens it; an epoch in it is a hint and fences nothing.

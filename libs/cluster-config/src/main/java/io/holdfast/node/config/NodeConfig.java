@@ -14,8 +14,8 @@ import java.util.SortedSet;
 import java.util.TreeSet;
 
 /**
- * A node's configuration, {@code node.yml}: complete and consistent in itself, defaults filled in,
- * paths absolute. What it does not say stands in the MBR and the resource DB.
+ * A node's configuration, {@code node.yml}: complete and consistent in itself, defaults filled in, paths absolute. All other
+ * settings are in the MBR and the resource DB.
  *
  * <p>The YAML, with every key ({@code ?} marks optional ones and shows the default):
  *
@@ -62,7 +62,7 @@ import java.util.TreeSet;
  *
  * @param file where it was read from
  * @param node name of this node in the MBR
- * @param site where it stands
+ * @param site the node's site
  * @param roles what it does
  * @param mbr this node's copy of the MBR, which it rewrites
  * @param identity folder with its certificate of role {@code node} and the cluster's key
@@ -110,7 +110,7 @@ public record NodeConfig(
     /** Votes and stores no backup. */
     public static final String WITNESS = "witness";
 
-    /** Where a storage listens, unless it is told. */
+    /** The default port of a storage service. */
     public static final int STORAGE_PORT = 3456;
 
     /** Every role, sorted. */

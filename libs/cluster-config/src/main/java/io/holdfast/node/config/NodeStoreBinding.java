@@ -12,9 +12,8 @@ import java.util.Optional;
 import java.util.UUID;
 
 /**
- * Binds a node to its chunk store. Which one it is stands beside its folder, in {@code
- * store-incarnation}: where the store's disk is not mounted, its folder is empty, and a new store would
- * begin there, on the disk of the system.
+ * Binds a node to its chunk store. The store's id is kept outside its folder, in {@code store-incarnation}. Otherwise an unmounted
+ * disk would look like an empty folder, and a new store would be created on the system disk.
  */
 public final class NodeStoreBinding {
     private static final int MAX_BYTES = 64;

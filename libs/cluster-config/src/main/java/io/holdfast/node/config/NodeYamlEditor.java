@@ -7,7 +7,7 @@ import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import java.util.stream.Collectors;
 
-/** Takes whole sections out of the text of a {@code node.yml}, and puts others in; all else stays as people wrote it. Pure. */
+/** Replaces whole sections in the text of a {@code node.yml}, preserving everything else. Pure. */
 public final class NodeYamlEditor {
     private static final List<String> SETTINGS =
             List.of("raft", "replication", "collection", "certificates");

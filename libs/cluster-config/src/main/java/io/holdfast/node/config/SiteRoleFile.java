@@ -16,10 +16,9 @@ import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
 /**
- * The durable role of a node's site, {@code role.json}: one line of JSON and one line with its
- * SHA-256. It says which role the node had when it last knew; boot rule T3 of {@code SiteMachine} still
- * asks before an ACTIVE one acts. A file that is truncated or was edited by hand is refused, never
- * read as "nothing".
+ * The durable role of a node's site, {@code role.json}: one line of JSON and one line with its SHA-256. It holds the last known
+ * role; an ACTIVE node still needs confirmation after a start (transition T3). A truncated or edited file is rejected, never
+ * treated as absent.
  *
  * <pre>
  * {"role":"ACTIVE","epoch":"1.local","lineage":"8c7e..."}

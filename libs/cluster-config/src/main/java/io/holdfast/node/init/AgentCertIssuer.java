@@ -20,8 +20,8 @@ import java.time.InstantSource;
 import java.util.List;
 
 /**
- * A node's authority for agents: certifies the keys that the record has for its clients, and nothing else.
- * Whoever steals it can certify agents alone, until {@code node revoke}. Thread-safe.
+ * A node's CA for agents, which certifies only the client keys in the cluster state. If stolen, it can certify only agents, and
+ * only until {@code node revoke}. Thread-safe.
  */
 public final class AgentCertIssuer {
     /** The id of the agent with which a renewed issuer is tried. Its key never leaves the process. */
@@ -62,7 +62,7 @@ public final class AgentCertIssuer {
      * Certifies the recorded key of a client's agent. Each certificate of a key begins when that was enrolled:
      * what revokes one revokes all, also those of a node that had not heard of it.
      *
-     * @throws ApiException REFUSED when the record has none, or it was revoked since
+     * @throws ApiException REFUSED when the cluster state has none, or it was revoked since
      */
     public List<X509Certificate> issue(Resource client, Site site, RevocationLookup revocations) {
         AgentPublicKey recorded =

@@ -14,9 +14,8 @@ import java.util.Optional;
 import java.util.stream.Stream;
 
 /**
- * The public key of a client's agent at a site, as the record has it: a free field {@code agentKey.local} or
- * {@code agentKey.dr} of the client's resource. Whoever proves this key is that agent; no other key is
- * ever certified for it.
+ * The public key of a client's agent at one site, from the optional field {@code agentKey.local} or {@code agentKey.dr} of the
+ * client resource. This key identifies the agent; no other is ever certified for it.
  *
  * @param since when it was enrolled; a revocation from then on ends it
  * @param key EC P-256

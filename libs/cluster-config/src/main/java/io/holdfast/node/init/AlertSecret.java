@@ -24,9 +24,8 @@ import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
 /**
- * The password of an alert's mail, or the URL of its webhook. The {@code holdfast} command seals it for the key of each
- * node, into free fields of the resource. It is sealed for one destination: whoever names another mail server has to
- * know it anew. Stateless.
+ * An alert's mail password or webhook URL. The {@code holdfast} command encrypts it for each node's key into optional fields of the
+ * resource. It is bound to one destination, so changing the mail server requires entering it again. Stateless.
  */
 public final class AlertSecret {
     private static final String FIELD = "sealed.";

@@ -25,9 +25,8 @@ import java.util.UUID;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Makes the folders of a client's agents, one for its system at each site, in three steps: their own keys,
- * which never leave the folders; the keys of its data; and, once the record names the client with its public
- * keys, their certificates. Writing the resources is the caller's.
+ * Creates the folders of a client's agents, one per site, in three steps: agent keys, which never leave the folders; data keys; and
+ * certificates, once the cluster state has the client's public keys. The caller writes the resources.
  */
 public final class ClientEnrolment {
     private final Path cluster;
@@ -45,7 +44,7 @@ public final class ClientEnrolment {
         this.random = random;
     }
 
-    /** Certifies the key that the record has for a client's agent at a site. */
+    /** Certifies the key that the cluster state has for a client's agent at a site. */
     @FunctionalInterface
     public interface Certifier {
         /** The agent's certificate, then its issuers'. */
@@ -141,7 +140,7 @@ public final class ClientEnrolment {
                     .toList();
         }
 
-        /** Third step, once the record has the keys: writes the certificates. */
+        /** Third step, once the cluster state has the keys: writes the certificates. */
         public void certify(Certifier certifier) throws IOException {
             for (Agent agent : all) {
                 new MemberCredentials(

@@ -14,7 +14,7 @@ import java.util.SortedMap;
 import java.util.TreeMap;
 import java.util.UUID;
 
-/** The own secrets of a client as its resource keeps them: each sealed for the recovery key. */
+/** A client's own secrets as stored in its resource, each encrypted for the recovery key. */
 public final class ClientSecrets {
     /** Before the epoch of a secret. */
     private static final String FIELD = "clientSecret.";

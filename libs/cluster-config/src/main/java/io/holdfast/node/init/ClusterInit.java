@@ -83,7 +83,7 @@ public final class ClusterInit {
         this.random = random;
     }
 
-    /** Lets the cluster begin with an administrator for the console, and gives what stands in that one's link. */
+    /** Seeds the cluster with a console administrator, and returns the token for that user's link. */
     public AccountToken inviteFirstUser() {
         firstUser = Optional.of(new AccountToken(id(), SealingKey.random(random)));
         return firstUser.get();

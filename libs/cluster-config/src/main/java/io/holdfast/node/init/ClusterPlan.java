@@ -15,8 +15,8 @@ import java.util.Set;
 import java.util.stream.Stream;
 
 /**
- * What {@code init} is to create: names, hosts and ports, nothing yet on disk. The first node of a
- * site serves its catalog and its storage; the others keep MBR and resource DB.
+ * The plan of the cluster that {@code init} will create: names, hosts and ports. The first node of a site serves its catalog and
+ * its storage; the others keep MBR and resource DB.
  *
  * @param name what people call the cluster
  * @param profile {@code p2-small}: one node a site; {@code p2}: three; {@code p3-small} and {@code p3}:

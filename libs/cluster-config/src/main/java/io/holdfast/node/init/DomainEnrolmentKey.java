@@ -23,9 +23,9 @@ import java.util.Optional;
 import java.util.UUID;
 
 /**
- * An operator's key material for a dedup domain: enough to add clients without the passphrase, not to read them. It stands in the
- * operator's identity folder, {@code domain-UUID.json}, for its owner alone; no server has it, so none can put another recovery key in
- * its place.
+ * An operator's key material for a dedup domain: enough to add clients without the passphrase, not to read them. Stored as
+ * {@code domain-UUID.json} in the operator's identity folder, readable only by its owner. No server has it, so none can substitute
+ * the recovery key.
  */
 public final class DomainEnrolmentKey {
     private final UUID domain;

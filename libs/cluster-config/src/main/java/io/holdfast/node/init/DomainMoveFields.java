@@ -12,7 +12,7 @@ import java.util.UUID;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
-/** The free fields in which a client's resource keeps its moves between dedup domains. */
+/** The optional fields of a client resource that record its moves between dedup domains. */
 public final class DomainMoveFields {
     /** The newest move, in base64: nodes bring it to the client's agents. */
     public static final String MOVE = "domainMove";

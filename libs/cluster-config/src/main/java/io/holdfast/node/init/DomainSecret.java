@@ -12,8 +12,8 @@ import java.util.Map;
 import java.util.UUID;
 
 /**
- * What a passphrase opens of a dedup domain: its recovery key, and the secret that its clients share. The
- * record keeps both sealed, under the slot names {@code recovery} and {@code secret}.
+ * The decrypted keys of a dedup domain: its recovery key and its clients' shared secret. The cluster state stores both encrypted,
+ * in the slots {@code recovery} and {@code secret}.
  */
 @SuppressWarnings("ArrayRecordComponent")
 public record DomainSecret(RecoveryKey recoveryKey, byte[] secret) {

@@ -17,8 +17,8 @@ import java.util.List;
 import java.util.Map;
 
 /**
- * The small files that must outlive a site, and go with each newcomer: the sealed issuer of members, and for an operator
- * the shares of dedup domains.
+ * The small files that must survive a site loss and are copied to each new member: the encrypted member CA and, for operators, the
+ * enrolment keys of dedup domains.
  *
  * @param files their texts, by path below the folder of an operator or a node
  */

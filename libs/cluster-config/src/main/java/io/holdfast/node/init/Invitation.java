@@ -27,8 +27,7 @@ import java.util.UUID;
 import java.util.stream.Stream;
 
 /**
- * The typed view of a resource of type {@code invitation}: somebody may join, once. Nothing in it lets in whoever reads
- * it.
+ * A single-use invitation to join: the typed view of a resource of type {@code invitation}. Reading it grants no access.
  *
  * @param name {@code client/db1/local}, {@code node/d1}, {@code operator/ada}; a new one replaces that of its name
  * @param subject what revocations will call the newcomer
@@ -123,7 +122,7 @@ public record Invitation(
                 id, "", "", name, Resource.Type.INVITATION, info, Optional.empty(), Map.of());
     }
 
-    /** Any resource as it is listed. A parcel leaves by the door alone: else an old token and any operator's account would open it. */
+    /** A resource as listed, without the payload. Only the join server returns that; else an old token and any operator could open it. */
     public static ResourceView shown(Resource resource, long version) {
         ResourceView view = UserAccount.withoutSecrets(ResourceView.of(resource, version));
         return resource.type() == Resource.Type.INVITATION
@@ -143,7 +142,7 @@ public record Invitation(
         return new Invitation(name, subject, verifier, since, until, by, next);
     }
 
-    /** Whether somebody has come with its token. */
+    /** Whether its token has been used. */
     public boolean isTaken() {
         return more.containsKey(CLAIM);
     }

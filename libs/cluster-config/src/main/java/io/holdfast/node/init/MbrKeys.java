@@ -14,8 +14,8 @@ import java.util.Optional;
 import java.util.UUID;
 
 /**
- * The keys in an MBR file, with which the passphrase alone lets a bare machine into its cluster: the issuer of members, sealed
- * as in every {@code ca} folder, and the cluster's key, sealed for that issuer. A node makes them without the passphrase.
+ * The keys in an MBR file that let a bare machine recover with the passphrase alone: the member CA, encrypted as in every
+ * {@code ca} folder, and the cluster key, encrypted for that CA. A node can produce them without the passphrase.
  *
  * @param clusterKey the private half, as a {@link KeySlot} in base64
  */

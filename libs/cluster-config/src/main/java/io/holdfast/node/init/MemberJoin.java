@@ -25,8 +25,8 @@ import java.util.Optional;
 import java.util.stream.Stream;
 
 /**
- * Makes the folder of a node or an operator of what an invitation gives. Its parcel holds a deputy of the issuer of
- * members, with which the newcomer certifies keys of his own making; the deputy's key is never written.
+ * Creates a node's or operator's folder from an invitation. The payload holds a delegate of the member CA, with which the new
+ * member certifies its self-generated keys. The delegate's key is never written to disk.
  */
 public final class MemberJoin {
     private final JsonView parcel;

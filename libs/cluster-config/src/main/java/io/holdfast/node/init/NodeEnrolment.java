@@ -12,7 +12,7 @@ import java.time.InstantSource;
 import java.util.ArrayList;
 import java.util.List;
 
-/** Gives a node new keys and certificates of every role that it has, and an issuer of agents. */
+/** Issues new keys and certificates for all of a node's roles, and its CA for agents. */
 public final class NodeEnrolment {
     private final CertificateAuthority members;
     private final RevocationLookup revocations;

@@ -14,7 +14,7 @@ import java.security.KeyPair;
 import java.util.Optional;
 
 /**
- * What the folder of a node is made from, before the node's first start.
+ * The inputs for creating a node's folder before its first start.
  *
  * @param mbr lists the node
  * @param clusterKey signs every copy of the MBR

@@ -15,9 +15,8 @@ import java.util.Optional;
 import java.util.UUID;
 
 /**
- * Makes a node whose promise or role was lost fit to start again: with a promise that nobody has
- * passed yet, and as FENCED, so that it finds the active site and joins it the way a returned node
- * does. Nothing is deleted; what cannot be trusted is renamed to {@code lost-TIME-NAME}.
+ * Makes a node startable after it lost its epoch promise or role. It gets a promise that no node has exceeded and the role FENCED,
+ * so it rejoins the active site like a returning node. Nothing is deleted; untrusted files are renamed to {@code lost-TIME-NAME}.
  *
  * <p>A readable role says which lineage the Raft log belongs to: then the log stays, because it may
  * hold what nobody else has. Without one the log is set aside, and the node joins as a new member.

@@ -21,8 +21,8 @@ import java.util.UUID;
 import java.util.stream.Stream;
 
 /**
- * What the {@code holdfast} command knows about a cluster: whom to ask, at both sites, and as whom.
- * Written by {@code init} as {@code operator/context.json}; may be copied elsewhere with its identity.
+ * The connection settings of the {@code holdfast} command: the nodes of both sites, and the operator's identity. Written by
+ * {@code init} as {@code operator/context.json}; may be copied elsewhere with its identity.
  *
  * @param file where it was read from
  * @param cluster identity of the cluster

@@ -14,7 +14,7 @@ import java.nio.file.Path;
 import java.util.List;
 import java.util.UUID;
 
-/** The folder of a further operator: context, identity with the shares of dedup domains, and the sealed issuer of members. */
+/** The folder of an additional operator: context, identity with dedup domain enrolment keys, and the encrypted member CA. */
 public final class OperatorFolder {
     private OperatorFolder() {}
 

@@ -11,7 +11,7 @@ import java.nio.file.Path;
 import java.util.List;
 
 /**
- * Resources as a file: what the very first leader of a cluster loads into the empty resource DB.
+ * The file of initial resources that a cluster's first leader loads into the empty resource DB.
  *
  * <pre>{@code {"holdfastResources": 1, "resources": [ ... as ResourceFormat ... ]}}</pre>
  */

@@ -62,7 +62,7 @@ public final class SealingKey {
                 : Optional.empty();
     }
 
-    /** The secret itself, in 43 letters. */
+    /** The secret itself, in 43 characters. */
     public String print() {
         return BASE64.encodeToString(secret);
     }
@@ -98,7 +98,7 @@ public final class SealingKey {
         }
     }
 
-    /** A name of 22 letters for something, which nobody can guess without this secret. */
+    /** A name of 22 characters for something, which nobody can guess without this secret. */
     public String mark(String what) {
         return BASE64.encodeToString(Arrays.copyOf(derive("mark " + what), BYTES / 2));
     }

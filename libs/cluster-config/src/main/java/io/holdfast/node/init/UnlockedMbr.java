@@ -30,7 +30,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.UUID;
 
-/** An MBR file whose {@link MbrKeys} the passphrase has opened, and whose signature they prove. Closing it wipes the passphrase. */
+/** An MBR file whose {@link MbrKeys} are decrypted and whose signature is verified. Closing it wipes the passphrase. */
 public final class UnlockedMbr implements AutoCloseable {
     private static final Duration SHORT_LIFE = Duration.ofHours(1);
 
@@ -157,7 +157,7 @@ public final class UnlockedMbr implements AutoCloseable {
         return keys.issuer();
     }
 
-    /** What signs the MBR, and seals the record's copies. */
+    /** What signs the MBR, and seals the cluster state's copies. */
     public KeyPair clusterKey() {
         return clusterKey;
     }

@@ -27,9 +27,9 @@ import java.util.concurrent.TimeUnit;
 import java.util.stream.Stream;
 
 /**
- * The typed view of a resource of type {@code account}: a user or an API token. It is an operator whose folder the record keeps
- * (ADR 18). The certificate is open, and says what the account may do. The {@link AccountSecrets} is sealed under a random
- * key, the <em>opener</em>, and that under what its owner brings: a password, a link, a token, a single sign-on.
+ * The typed view of a resource of type {@code account}: a user or an API token. It is an operator whose credentials are stored in
+ * the cluster state (ADR 18). The cleartext certificate carries its permissions. {@link AccountSecrets} are encrypted with a random
+ * key, the <em>opener</em>, which is in turn encrypted with the user's password, link, token or single sign-on.
  *
  * @param name as in its certificate
  * @param fields by the constants of this class
@@ -253,7 +253,7 @@ public record UserAccount(UUID id, String name, Map<String, String> fields) {
         return with(Map.of(LOCK, brought.close(purpose(provider), opener.print(), random)));
     }
 
-    /** What the lock is bound to: whoever changes any of it in the record breaks the lock. */
+    /** What the lock is bound to: whoever changes any of it in the cluster state breaks the lock. */
     String purpose(String provider) {
         return Json.strings(List.of(id.toString(), name, field(WAY), field(DETAIL), provider))
                 .print();

@@ -25,7 +25,7 @@ import java.util.function.Supplier;
  * The changes that make the resource DB match a file. Pure.
  *
  * @param changes those that add or change, each after what it names; then those that remove, each before it
- * @param others resources that are in the record alone, as {@code schedule weekly}: they stay
+ * @param others resources that are not in the file, as {@code schedule weekly}: they stay
  */
 public record ApplyPlan(List<Change> changes, List<String> others) {
     /** Copies the lists. */
@@ -78,7 +78,7 @@ public record ApplyPlan(List<Change> changes, List<String> others) {
      */
     public record Difference(String key, String before, String after) {}
 
-    /** Whether the record is as the file says. */
+    /** Whether the cluster state is as the file says. */
     public boolean isEmpty() {
         return changes.isEmpty();
     }
@@ -99,11 +99,11 @@ public record ApplyPlan(List<Change> changes, List<String> others) {
     }
 
     /**
-     * Compares a file with the record.
+     * Compares a file with the cluster state.
      *
      * @param name of the file, for errors
-     * @param prune whether what stands in the record alone is to go; of a type that the file has no section for,
-     *     nothing goes
+     * @param prune whether what stands in the cluster state alone is to go; of a type that the file has no section for, nothing
+     *     goes
      * @param ids new identities
      * @throws ConfigException with every entry that is wrong, or names what will not be there
      */
@@ -217,7 +217,7 @@ public record ApplyPlan(List<Change> changes, List<String> others) {
                         fields));
     }
 
-    /** Names in the file that stand for nothing: the record would refuse them, without the line. */
+    /** Names in the file that stand for nothing: the cluster state would refuse them, without the line. */
     private static List<ConfigException.Problem> dangling(
             ResourceYamlFile file, List<ResourceView> record, List<Change> removals) {
         Map<String, Set<String>> names = new HashMap<>();

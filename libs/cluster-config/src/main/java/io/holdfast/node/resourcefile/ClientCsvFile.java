@@ -35,7 +35,7 @@ public final class ClientCsvFile {
      * Its clients, with the values of the cells that are not empty.
      *
      * @param file its name, for messages
-     * @param warnings told of each line and column that is ignored
+     * @param warnings notified of each line and column that is ignored
      * @throws ConfigException with the lines that are wrong
      */
     public static List<ResourceYamlFile.Entry> parse(

@@ -6,7 +6,7 @@ import java.util.Locale;
 import java.util.Optional;
 
 /**
- * A field of a resource, as people write it.
+ * The definition of a user-editable resource field.
  *
  * @param key its word in a file: {@code drAddress}
  * @param label what stands for its value in a help text: {@code HOST:PORT}; {@link #TRUTH} for true or false; one that ends

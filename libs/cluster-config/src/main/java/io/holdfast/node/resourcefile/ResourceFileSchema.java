@@ -5,7 +5,7 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 
-/** The JSON schema of {@link ResourceYamlFile}: an editor completes and checks with it. */
+/** The JSON schema of {@link ResourceYamlFile}, for completion and validation in editors. */
 public final class ResourceFileSchema {
     private ResourceFileSchema() {}
 

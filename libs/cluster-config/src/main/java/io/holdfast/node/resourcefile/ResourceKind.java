@@ -17,8 +17,8 @@ import java.util.TreeMap;
 import java.util.UUID;
 
 /**
- * The types of resources that people write, each after those that it names, with the words that files and commands
- * have for their fields. What programs alone write is not here: keys, operators, revocations, reports.
+ * The user-editable resource types in dependency order, with the field names used in files and commands. Excludes machine-written
+ * types: keys, operators, revocations and reports.
  */
 public enum ResourceKind {
     /** When jobs start. */
@@ -302,7 +302,7 @@ public enum ResourceKind {
     /** Begins the keys of people's own fields, in a file as {@code notes: {KEY: ...}}. */
     static final String NOTE = "notes.";
 
-    /** Begins the same in the record. Every other free field is a program's: a client's keys are there. */
+    /** Begins the same in the cluster state. Every other free field is a program's: a client's keys are there. */
     private static final String KEPT_NOTE = "note.";
 
     /** The fields whose values are keywords, in any letter case. */

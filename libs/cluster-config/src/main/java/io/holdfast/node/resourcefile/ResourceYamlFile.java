@@ -28,7 +28,7 @@ import org.yaml.snakeyaml.nodes.SequenceNode;
 import org.yaml.snakeyaml.nodes.Tag;
 
 /**
- * The resource DB as people write it, in YAML:
+ * The YAML representation of the resource DB:
  *
  * <pre>{@code
  * groups:
@@ -39,7 +39,7 @@ import org.yaml.snakeyaml.nodes.Tag;
  *     device: storage
  * }</pre>
  *
- * <p>A comment directly above a resource is kept with it in the record, and printed again.
+ * <p>A comment directly above a resource is kept with it in the cluster state, and printed again.
  *
  * @param entries in the order of the file
  */

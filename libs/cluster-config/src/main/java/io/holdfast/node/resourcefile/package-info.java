@@ -1,9 +1,9 @@
 /**
- * The resource DB as a file that people keep in git, and the words that commands and files have for it.
+ * The resource DB as a YAML file for version control, and the field names that commands and files share.
  *
- * <p>{@link io.holdfast.node.resourcefile.ResourceKind} is the one table of types and fields: commands, file and schema are made
- * from it. {@code ResourceYamlFile} reads and prints the file, {@code ApplyPlan} says what has to change for the record to be as
- * the file says. All of it is pure.
+ * <p>{@link io.holdfast.node.resourcefile.ResourceKind} defines the types and fields from which commands, file format and schema
+ * are derived. {@code ResourceYamlFile} parses and prints the file; {@code ApplyPlan} computes the changes that make the cluster
+ * match it. Pure.
  */
 @NullMarked
 package io.holdfast.node.resourcefile;

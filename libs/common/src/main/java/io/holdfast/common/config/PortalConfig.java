@@ -34,7 +34,7 @@ public record PortalConfig(
     /** A database of the portal's own; the first line of the file is the user's password. */
     public record MariaDb(String url, String user, Path passwordFile) {}
 
-    /** Where a portal listens unless it is told otherwise. */
+    /** The default port of a portal. */
     public static final int PORT = 8686;
 
     private static final String ADDRESS = "HOST:PORT";

@@ -2,7 +2,7 @@ package io.holdfast.common.config;
 
 import java.io.IOException;
 
-/** What {@code holdfast portal} runs. Found by {@link java.util.ServiceLoader}. */
+/** The implementation of {@code holdfast portal}. Found by {@link java.util.ServiceLoader}. */
 public interface PortalRunner {
     /**
      * Runs a portal until it is told to end.

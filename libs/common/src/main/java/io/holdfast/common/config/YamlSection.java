@@ -26,8 +26,8 @@ import org.yaml.snakeyaml.nodes.ScalarNode;
 import org.yaml.snakeyaml.nodes.SequenceNode;
 
 /**
- * One mapping of a YAML document, read key by key. Whatever is wrong is added to a list with its
- * line, and reading goes on with nothing in its place, so that all problems are found in one pass.
+ * One mapping of a YAML document, read key by key. Errors are collected with their line numbers and parsing continues, so one pass
+ * finds all problems.
  */
 public final class YamlSection {
     private static final int WRAP_COLUMN = 80;

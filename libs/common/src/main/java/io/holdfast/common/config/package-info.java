@@ -1,4 +1,4 @@
-/** Reading YAML configuration, and the portal's, which the command and the portal share. */
+/** YAML configuration parsing, and the portal's configuration, which the command line and the portal share. */
 @NullMarked
 package io.holdfast.common.config;
 

@@ -15,16 +15,16 @@ import java.io.IOException;
 import java.util.UUID;
 
 /**
- * One kind of data that an agent can back up and restore. Thread-safe: several jobs use one method at once.
+ * A backup method: backs up and restores one kind of data. Thread-safe: several jobs use one method at once.
  *
  * <p>{@link #source} and {@link #target} run while the node waits for an answer. They check the order, throw {@code
  * RpcErrors.refused} when it is wrong, and touch nothing. The {@link Transfer} does the work when it is the job's turn.
  */
 public interface Method {
-    /** The word that chooses this method, as the first parameter of an identifier. */
+    /** The name that selects this method, as the first parameter of an identifier. */
     String name();
 
-    /** The version that the agent tells of this method. */
+    /** The version that the agent reports for this method. */
     String version();
 
     /** The parameters that the input of a backup may have. */
@@ -42,10 +42,10 @@ public interface Method {
     /**
      * A backup that a node has ordered.
      *
-     * @param piece the piece to make
-     * @param keys seal the piece
+     * @param piece the piece to create
+     * @param keys encrypt the piece
      * @param incremental whether the method may skip what it knows to be unchanged
-     * @param order the rest of what the node said
+     * @param order the node's full order
      */
     record Backup(
             Identifier input,
@@ -59,8 +59,8 @@ public interface Method {
      * A restore that a node has ordered.
      *
      * @param header id of the PIECE frame
-     * @param key opens the piece
-     * @param order the rest of what the node said; in a dry run the method must change nothing
+     * @param key decrypts the piece
+     * @param order the node's full order; in a dry run the method must change nothing
      */
     record Restore(
             Identifier output,
@@ -73,7 +73,7 @@ public interface Method {
     /** Moves the data of one job. */
     interface Transfer {
         /**
-         * Does the work, and says how it ended. An exception fails the job.
+         * Runs the transfer and returns its outcome. An exception fails the job.
          *
          * @param storage an open session, which the caller closes
          */

@@ -1,10 +1,10 @@
 /**
- * The seam where a kind of data plugs into the agent: files today, databases and devices later.
+ * The plug-in interface for backup methods, each of which handles one kind of data, such as files or a database.
  *
- * <p>To add a kind, implement {@link io.holdfast.agent.method.Method}, and give it to the agent's service, or put it into a package (see {@code push}). The agent
- * checks who orders, opens the session at the storage, limits the bandwidth, runs the hooks and keeps the outcome. The
- * method only reads its source into a {@link io.holdfast.agent.piece.PieceWriter}, or fills its target from a
- * {@link io.holdfast.agent.piece.PieceReader}.
+ * <p>To add one, implement {@link io.holdfast.agent.method.Method} and register it with the agent's service, or ship it as a
+ * package (see {@code agent.push}). The agent authorizes the job, opens the storage session, limits bandwidth, runs hooks and
+ * stores the outcome. The method only reads its source into a {@link io.holdfast.agent.piece.PieceWriter}, or fills its target from
+ * a {@link io.holdfast.agent.piece.PieceReader}.
  *
  * <p>An order has no field for the method, because its identifiers name method and parameters already. In {@code
  * host:port?READ:SETTINGS,tag:hall?}, {@code READ} is the direction, the first parameter names the method, and the rest

@@ -23,9 +23,9 @@ import java.util.concurrent.locks.ReentrantLock;
 import java.util.function.Consumer;
 
 /**
- * Where one worker's chunks go. It seals them at once, as only that gives them a name, gathers them, asks
- * the storage which of a whole batch it lacks (so that a thousand small files cost one round trip), and
- * sends only those. One per worker, not thread-safe; the sinks of a job share a {@link Shared}.
+ * Encrypts, batches and uploads one worker's chunks. Chunks are encrypted immediately, since that yields their ids. One request per
+ * batch finds those that the storage lacks, and only they are sent. One per worker, not thread-safe; the sinks of a job share a
+ * {@link Shared}.
  *
  * <p>A frame's children are sent before it. Chunks of files go through their
  * worker's batch; manifest nodes go through one queue of the job, in the order in which they were

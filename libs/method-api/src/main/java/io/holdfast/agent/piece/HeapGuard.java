@@ -3,9 +3,8 @@ package io.holdfast.agent.piece;
 import java.util.function.LongSupplier;
 
 /**
- * Ends a job that reads a piece before the heap is full, which would end its process: the agent, or the child that reads another client's piece. Each thing that such a job keeps has its
- * own bound, but a thief's piece can fill all of them at once, with entries that take more than anybody has reckoned. So this
- * measures the heap. Thread-safe.
+ * Aborts a job that reads a piece before it exhausts the heap and kills the agent or child process. Each of the job's structures is
+ * bounded, but a crafted piece can fill all of them at once with oversized entries, so this measures actual heap use. Thread-safe.
  */
 public final class HeapGuard {
     /** That of this process. */

@@ -26,7 +26,7 @@ public final class JobMonitor {
         /**
          * One line.
          *
-         * @param path lossy UTF-8, for people; may be empty
+         * @param path lossy UTF-8, for display; may be empty
          */
         void line(LogLine.Level level, String path, String message);
     }
@@ -40,7 +40,7 @@ public final class JobMonitor {
     /** Longest path, or message, of a line; more than Linux takes at once as a path. */
     private static final int MAX_CHARS = 4_200;
 
-    /** What a restore may write beyond what was said. */
+    /** How far a restore may exceed the size that the backup reported. */
     public static final long MORE_BYTES = 64L << 20;
 
     /** A {@link #silence} that never ends. */
@@ -101,8 +101,8 @@ public final class JobMonitor {
     }
 
     /**
-     * Lets a restore make little more than the piece's backup has told. A piece of few chunks can stand for more than any
-     * disk holds. Folders are not told of: there may be ten for each file, and a million.
+     * Limits a restore to slightly more than the backup reported, since a piece of few chunks can expand beyond any disk. Folders
+     * are not reported; ten per file plus a million are allowed.
      */
     public void allow(Told told) {
         mostBytes = told.getBytes() + MORE_BYTES;
@@ -114,7 +114,7 @@ public final class JobMonitor {
         room = Math.min(room, bytes);
     }
 
-    /** The same, and the disk is looked at again and again: folders, links and attributes take room that no sum foresees. */
+    /** The same, and the disk is looked at repeatedly: folders, links and attributes take room that no sum foresees. */
     public void allowRoom(long bytes, Disk watched) {
         disk = watched;
         allowRoom(bytes);
@@ -217,7 +217,7 @@ public final class JobMonitor {
         }
     }
 
-    /** A line for the job's log, of somebody else than the job. */
+    /** Adds a line from another component to the job's log. */
     public void say(String who, String what) {
         log.line(LogLine.Level.INFO, brief(who), brief(what));
     }
@@ -258,7 +258,7 @@ public final class JobMonitor {
         log(LogLine.Level.WARNING, path, message);
     }
 
-    /** A warning that something is not in the backup, and could not be. */
+    /** Logs a warning about something that could not be backed up. */
     public void leaveOut(byte[] path, String message) {
         leftOut.increment();
         warning(path, message);

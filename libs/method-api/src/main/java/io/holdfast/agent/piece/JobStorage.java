@@ -8,9 +8,8 @@ import java.util.Set;
 import java.util.UUID;
 
 /**
- * A storage as one job sees it. Port; the adapter speaks to the Storage service. Thread-safe. Every
- * method fails with an {@link IOException} that says what the storage refused or how it was lost;
- * after such a failure of {@link #put} the session is of no more use.
+ * A job's interface to the Storage service. Thread-safe. Methods throw an {@link IOException} that describes the refusal or
+ * connection loss. After {@link #put} fails, the session is unusable.
  */
 public interface JobStorage extends FrameSource, AutoCloseable {
     /** Which store this is: key of the file cache, with the epoch. */
@@ -27,10 +26,10 @@ public interface JobStorage extends FrameSource, AutoCloseable {
     /** Which of these the store lacks, as far as this job may know; bit i stands for {@code ids.get(i)}. At most 4096 ids. */
     BitSet missing(List<ChunkId> ids) throws IOException;
 
-    /** Sends a frame, soon. Returns at once, or when there is room; blocks while the storage is behind. */
+    /** Queues a frame for upload. Blocks while the storage is applying backpressure. */
     void put(byte[] frame) throws IOException;
 
-    /** Says that no more is put for now: what an adapter has gathered of small frames goes out. */
+    /** Sends any buffered small frames. Call it when no more frames follow for now. */
     void flush() throws IOException;
 
     /** Waits until all that was put before is fsynced at the storage. */
@@ -42,7 +41,7 @@ public interface JobStorage extends FrameSource, AutoCloseable {
     /** Frames acknowledged as fsynced. */
     long durableFrames();
 
-    /** Makes the data piece, or answers what it lacks. */
+    /** Commits the data piece, or returns the missing ids. */
     Committed commit(byte[] pieceFrame) throws IOException;
 
     /**

@@ -4,7 +4,7 @@ import io.holdfast.chunk.Reference;
 import java.nio.ByteBuffer;
 
 /**
- * A chunk that this agent has sealed: how to refer to it, and by what to know its plain bytes again.
+ * A chunk that this agent has already encrypted: its reference and plaintext fingerprint.
  *
  * @param fingerprint keyed hash of the plain bytes, see {@code ChunkSealer.fingerprint}
  */

@@ -28,12 +28,11 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Keeps what a running backup has sent, so that the next one goes on from there if this one is
- * interrupted: every ten minutes, and when the job is told to stop. A storage tells a client of nothing but
- * its pieces, and keeps nothing that no piece refers to; so what was sent becomes a <em>part piece</em>,
- * which no catalog lists and nobody can restore. The method keeps {@link Notes} of what is in it.
+ * Checkpoints a running backup every ten minutes and when it is stopped, so that the next one can resume. A storage keeps and
+ * reveals only data that a client's pieces reference, so the uploaded data is committed as a <em>part piece</em>, which is neither
+ * catalogued nor restorable. The method keeps {@link Notes} on its content.
  *
- * <p>Workers go on meanwhile. What a worker has gathered and not sent yet is left out.
+ * <p>Workers continue during a checkpoint. Data that they have not yet sent is excluded.
  */
 public final class PartPieces {
     private static final Logger log = LoggerFactory.getLogger(PartPieces.class);
@@ -87,7 +86,7 @@ public final class PartPieces {
     /**
      * For one reading of a source.
      *
-     * @param monitor is told of each part piece
+     * @param monitor notified of each part piece
      * @param unsent ids that are sealed and were not given to the storage yet
      */
     PartPieces(
@@ -210,7 +209,7 @@ public final class PartPieces {
         void close();
     }
 
-    /** Saves again and again, {@code pause} after the last time. */
+    /** Saves repeatedly, {@code pause} after the last time. */
     public Saving every(Duration pause) {
         CountDownLatch ended = new CountDownLatch(1);
         Thread thread =

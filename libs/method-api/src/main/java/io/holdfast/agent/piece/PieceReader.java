@@ -87,17 +87,17 @@ public final class PieceReader implements AutoCloseable {
         }
     }
 
-    /** What the piece says of itself. */
+    /** The piece's header. */
     public PieceHeader header() {
         return header;
     }
 
-    /** What opens this piece, and no other. */
+    /** The key that decrypts only this piece. */
     public byte[] rootKey() {
         return root.key();
     }
 
-    /** What was backed up. */
+    /** The root entry of the backup. */
     public ManifestEntry root() throws IOException {
         return manifest.root(root);
     }
@@ -107,7 +107,7 @@ public final class PieceReader implements AutoCloseable {
         return manifest.entries(node(folder));
     }
 
-    /** The same, for who must know what he holds. */
+    /** The same entries, for callers that must account for the memory they hold. */
     public ManifestReader.EntryIterator iterator(ManifestEntry folder) throws IOException {
         return manifest.iterator(node(folder));
     }

@@ -27,9 +27,9 @@ import java.util.concurrent.CopyOnWriteArrayList;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Makes one data piece of what a method reads. The writer cuts streams into chunks, seals them, sends those that the
- * storage lacks, writes the manifest, and commits the piece. It knows no file system: a {@link Source} may read a tree
- * of files, or a database's dump from a pipe.
+ * Writes a method's data as one data piece. The writer cuts streams into chunks, encrypts them, sends those that the storage lacks,
+ * writes the manifest, and commits the piece. It knows no file system: a {@link Source} may read a tree of files, or a database's
+ * dump from a pipe.
  *
  * <p>A writer is used once. Each thread of the source has a {@link Lane} of its own.
  */
@@ -116,7 +116,7 @@ public final class PieceWriter {
     /**
      * Lets the source read, and commits the piece.
      *
-     * @throws CancellationException when the monitor was told to cancel; what {@link #parts} knows of is kept
+     * @throws CancellationException when the monitor was cancelled; what {@link #parts} knows of is kept
      * @throws IOException when the source or the storage failed; nothing was committed, unless only the answer to the
      *     commit was lost
      */
@@ -191,14 +191,14 @@ public final class PieceWriter {
         return lane;
     }
 
-    /** Keeps the work of an interrupted backup, as far as the source says what is under way. */
+    /** Keeps the work of an interrupted backup, as far as the source says what is in progress. */
     public PartPieces parts() {
         return parts;
     }
 
     /**
-     * One thread's way into the piece; not thread-safe. A failure of the storage leaves a lane unchecked, so that a
-     * source cannot take it for a failure of what it reads. The source lets that pass up to {@link PieceWriter#write}.
+     * One thread's handle for writing to the piece; not thread-safe. Storage failures are thrown unchecked, so that a source cannot
+     * mistake them for read errors. The source must let them propagate to {@link PieceWriter#write}.
      */
     public final class Lane {
         private final ChunkSink sink = new ChunkSink(shared, new ChunkSealer(keys));
@@ -251,7 +251,7 @@ public final class PieceWriter {
         }
 
         /**
-         * As {@link #folder(List)}, for a folder that is backed up again and again.
+         * As {@link #folder(List)}, for a folder that is backed up repeatedly.
          *
          * @param before its nodes in a piece that the storage has, by fingerprint: these are neither sealed nor offered again
          * @param nodes gets its nodes of today, and its top one also by the fingerprint of all entries

@@ -8,9 +8,8 @@ import java.util.Arrays;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The chunks that a job has sealed last, by fingerprint, so that a second copy of the same bytes costs
- * one hash and is not compressed and encrypted again. Forgets: a chunk gives way to another one of the
- * same slot. 5 MB, whatever the job reads. Thread-safe.
+ * A direct-mapped cache of a job's recently encrypted chunks, by fingerprint. A duplicate then costs one hash instead of
+ * compression and encryption. Fixed size of 5 MB. Thread-safe.
  */
 final class RecentChunkCache {
     private static final int SLOTS = 1 << 16;

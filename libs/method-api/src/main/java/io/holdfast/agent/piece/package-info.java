@@ -1,6 +1,5 @@
 /**
- * Data pieces, as a job writes and reads them. Every method uses this package, and nothing in it knows
- * a file system.
+ * Writing and reading data pieces (backups). Used by every method, and independent of any file system.
  *
  * <p>A backup gives its data to a {@link io.holdfast.agent.piece.PieceWriter}.
  * A restore takes its data from a {@link io.holdfast.agent.piece.PieceReader}. A job reaches the storage through

@@ -9,7 +9,7 @@ import java.nio.file.attribute.PosixFileAttributes;
 import java.nio.file.attribute.PosixFilePermission;
 import java.util.List;
 
-/** Files in which a client's administrator says what its agent may do. An order can only choose among what they allow. */
+/** The files in which a client's administrator defines what the agent may do. Job orders can only select from them. */
 public final class AdminConfigFiles {
     private AdminConfigFiles() {}
 

@@ -3,7 +3,7 @@ package io.holdfast.agent.stream;
 import java.io.IOException;
 import java.io.InputStream;
 
-/** A stream that is made one block after the other. For one thread. */
+/** An input stream whose content is produced block by block. Not thread-safe. */
 public abstract class BlockInputStream extends InputStream {
     /** What {@link #next} answers when there is no more. */
     protected static final byte[] END = {};

@@ -7,8 +7,8 @@ import java.util.function.IntSupplier;
 import java.util.function.LongUnaryOperator;
 
 /**
- * A dump on its way into a backup, which fails before it fills the heap: a database of some megabytes can print terabytes, and the
- * agent keeps each chunk of a stream in mind until that ends. Closing it does nothing. For one thread.
+ * Limits a dump so that its backup fails before exhausting the heap: a small database can print terabytes, and the agent tracks
+ * every chunk of a stream until it ends. Closing has no effect. Not thread-safe.
  */
 final class BoundedDumpStream extends InputStream {
     /** Fewer chunks take too little to be blamed for a full heap. */

@@ -22,7 +22,7 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.UUID;
 
-/** Writes the streams of one source into a folder of the piece. For one thread. */
+/** Writes the streams of one source into a folder of the piece. Not thread-safe. */
 public final class DumpWriter {
     private final Context context;
     private final Map<String, ManifestEntry> streams = new HashMap<>();

@@ -16,8 +16,8 @@ import java.util.Optional;
 import java.util.stream.Stream;
 
 /**
- * A program that a method runs. It gets nothing of the agent's environment, and no shell reads its arguments. Secrets belong
- * into {@link #with}: every user of a machine can read a command line. Immutable.
+ * A program that a method runs. It runs without a shell and does not inherit the agent's environment. Pass secrets through
+ * {@link #with}, since all local users can read command lines. Immutable.
  */
 public final class ExternalProgram {
     /** Where programs are looked for. */
@@ -95,7 +95,7 @@ public final class ExternalProgram {
         return copy;
     }
 
-    /** Ended when somebody has waited so long for its next byte. Without this, {@link JobMonitor#silence} counts. */
+    /** Kills the program when a read has waited this long for a byte. The default is {@link JobMonitor#silence}. */
     public ExternalProgram silentFor(Duration most) {
         ExternalProgram copy = copy(command);
         copy.silence = Optional.of(most);

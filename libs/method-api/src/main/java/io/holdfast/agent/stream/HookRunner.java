@@ -16,9 +16,9 @@ import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.Consumer;
 
 /**
- * Programs of a client's administrator that run before and after a backup, as to freeze a database. An order gives
- * a name alone, and no command: the program lies in a folder of the agent, where nobody but the agent's user and root may
- * write. A node runs the programs of alerts in the same way. Thread-safe.
+ * Runs an administrator's programs before and after a backup, for example to freeze a database. An order carries only a name, never
+ * a command; the program must be in an agent folder that only the agent's user and root can write. Nodes run alert programs the
+ * same way. Thread-safe.
  */
 public final class HookRunner {
     private static final long POLL_MILLIS = 100;

@@ -31,8 +31,8 @@ import java.util.UUID;
 import java.util.concurrent.ConcurrentHashMap;
 
 /**
- * A dump as a {@link DumpWriter} has stored it in a piece. The piece may be a thief's: its names are bounded here, and a stream fails
- * when it is not as long as it says. What the bytes mean is for the method to doubt.
+ * A dump as a {@link DumpWriter} has stored it in a piece. The piece is untrusted: names are bounded here, and a stream fails if
+ * its length differs from the declared one. The method must validate the content.
  */
 public final class StoredDump {
     private static final int MOST_NAMES = 50_000;
@@ -206,7 +206,7 @@ public final class StoredDump {
                 || note(GUEST).isPresent();
     }
 
-    /** Whether the record has a database of the target's server as a source of the client that has made the dump, and restores it. */
+    /** Whether the cluster state has a database of the target's server as a source of the client that has made the dump, and restores it. */
     public boolean isOwnSource(String database) {
         return !order.hasGrant() && order.getOwnSourceList().contains(database);
     }

@@ -31,7 +31,7 @@ public interface StreamMethod extends Method {
         /**
          * Writes it; in a {@link StoredDump#dryRun} only checks. An exception fails the job.
          *
-         * @return what was done, or would be, for people
+         * @return what was done, or would be, for display
          */
         String from(StoredDump stored) throws IOException;
     }

@@ -1,10 +1,10 @@
 /**
- * Streams as data pieces: what a program writes is cut, deduplicated and sent while it runs, and is fed back to a program in a
- * restore. Nothing is copied to a disk in between.
+ * Backups of streams. A program's output is chunked, deduplicated and uploaded while it runs, and a restore pipes it back into a
+ * program. Nothing is staged on disk.
  *
  * <p>A {@link io.holdfast.agent.stream.StreamMethod} fills a {@link io.holdfast.agent.stream.DumpWriter} and reads a
- * {@link io.holdfast.agent.stream.StoredDump}. In the piece, a dump is a folder and each stream a file. So whatever lists, finds,
- * verifies or restores files does that for dumps, too.
+ * {@link io.holdfast.agent.stream.StoredDump}. In the piece, a dump is a folder and each stream a file. So listing, search,
+ * verification and file restore also work on dumps.
  */
 @NullMarked
 package io.holdfast.agent.stream;

@@ -7,7 +7,7 @@ import java.io.IOException;
 import java.util.List;
 import java.util.Optional;
 
-/** Tells whether a server's binary log has all changes of a database. Playing one that has not would restore an earlier state. */
+/** Checks that a server's binary log covers all changes to a database. Replaying an incomplete one would restore stale data. */
 final class BinlogCoverage {
     private static final String NOTE = "unlogged-replication";
 

@@ -7,7 +7,7 @@ import io.holdfast.agent.piece.JobFailed;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
-/** Decides which parts of a binary log concern one database. A backup keeps by this what a restore chooses by it. */
+/** Decides which parts of a binary log concern one database. Backup and restore use the same rule. */
 final class BinlogDatabaseMatcher {
     /** These have the database of their session, and change nothing in it. */
     private static final Pattern CONTROL = Pattern.compile("XA |SAVEPOINT |ROLLBACK|COMMIT");

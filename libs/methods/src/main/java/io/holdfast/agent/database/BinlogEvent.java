@@ -14,7 +14,7 @@ import java.util.zip.CRC32;
 import java.util.zip.DataFormatException;
 import java.util.zip.Inflater;
 
-/** The first bytes of one event of MariaDB's binary log: enough to say whose it is. The rest stays in the stream. */
+/** The start of a MariaDB binary log event, enough to tell what it belongs to. The rest stays in the stream. */
 final class BinlogEvent {
     /** Of an event at once. */
     static final int MOST_BYTES = 1 << 17;

@@ -6,7 +6,7 @@ import java.io.IOException;
 import java.io.InputStream;
 import java.util.Optional;
 
-/** Reads the complete events of a binary log, from its first byte on. For one thread. */
+/** Reads the complete events of a binary log, from its first byte on. Not thread-safe. */
 final class BinlogEventReader {
     private final InputStream in;
     private long unread = BinlogEvent.FIRST;

@@ -16,9 +16,9 @@ import java.util.Set;
 import java.util.function.Consumer;
 
 /**
- * Chooses from a server's binary logs the transactions that one database has committed before a moment. All logs are
- * {@linkplain #survey surveyed} first, which keeps one bit for a transaction, however large; then each can be
- * {@linkplain Log#chosen read again} without the others.
+ * Selects from binary logs the transactions that one database committed before a point in time. All logs are {@linkplain #survey
+ * surveyed} first, which keeps one bit for a transaction, however large; then each can be {@linkplain Log#chosen read again}
+ * without the others.
  *
  * <p>Any session can give its own transactions any time, so only a late one of the database itself ends the logs.
  *

@@ -23,8 +23,8 @@ import java.util.concurrent.atomic.AtomicReference;
 import java.util.stream.Stream;
 
 /**
- * Proves, for a rehearsal or a restore test, that the database dumps of a backup load: each goes into a scratch server. Where this
- * machine cannot start one, the result says that only the bytes were proved, and why.
+ * Verifies, for a rehearsal or restore test, that a backup's dumps load into a scratch server. If none can be started on this
+ * machine, the result says that only the bytes were verified, and why.
  *
  * @param home the agent's folder
  */

@@ -26,7 +26,7 @@ import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
 /**
- * The binary logs of a MariaDB server on this machine. One database's part is stored ({@link SingleDatabaseBinlog}), and decoded in a restore, which may
+ * The binary logs of a local MariaDB server. One database's part is stored ({@link SingleDatabaseBinlog}), and decoded in a restore, which may
  * give it another name. A position is {@code FILE,OFFSET,BIRTH}: the file's first bytes tell it from another server's of that name.
  *
  * @param folder where the server writes them

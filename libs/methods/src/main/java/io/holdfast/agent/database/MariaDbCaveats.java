@@ -9,7 +9,7 @@ import java.util.HexFormat;
 import java.util.List;
 import java.util.regex.Pattern;
 
-/** Tells people where a restored database differs from what they expect. */
+/** Warns about ways in which a restored database may differ from what users expect. */
 record MariaDbCaveats(MariaDbInstance server, String database, JobMonitor monitor) {
     private static final String EVENTS =
             "SELECT HEX(event_name) FROM information_schema.events WHERE event_schema = DATABASE() ORDER BY event_name";

@@ -10,7 +10,7 @@ import java.util.regex.Pattern;
 import java.util.stream.Stream;
 
 /**
- * What creates a view, routine, trigger or event again.
+ * The definition needed to recreate a view, routine, trigger or event.
  *
  * @param settings assignments of the session variables that the object remembers
  * @param databaseCollation the database's collation when the object was created; empty for a view

@@ -13,7 +13,7 @@ import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
 /**
- * Follows a dump on its way into the client. It records which object each line belongs to, so that an error can name its object,
+ * Filters a dump as it is piped into the database client. It records which object each line belongs to, so that an error can name its object,
  * and takes out the views, which {@link MariaDbStoredCode} creates. The thread that reads errors may ask while another one filters.
  */
 final class MariaDbDumpTracker implements LineFilterStream.Filter {

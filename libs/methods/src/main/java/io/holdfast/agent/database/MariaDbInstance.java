@@ -16,7 +16,7 @@ import java.util.Optional;
 import java.util.regex.Pattern;
 
 /**
- * A MariaDB or MySQL server, and its programs as they reach it. With no settings that is the local one, as the agent's user.
+ * Runs client programs against a MariaDB or MySQL server; by default the local one, as the agent's user.
  *
  * @param isMySql whether MySQL's programs are used
  * @param guest a user to log in as instead of the configured one; empty for none

@@ -19,12 +19,11 @@ import java.util.Map;
 import java.util.stream.Collectors;
 
 /**
- * The dump of a database that has values which the dump program would change: FLOATs, or text in an old character set; or for
- * whose position in the binary log it would lock the whole server.
- * The dump program writes only the definitions here.
+ * Dumps rows itself where the dump program would alter values (FLOATs, legacy character sets) or lock the whole server to get a
+ * binary log position. The dump program then writes only the definitions.
  *
- * <p>One session of the client program reads the rows of all tables, of one moment, and this stream makes
- * statements of what it prints. No row is held in memory. For one thread.
+ * <p>One client session reads all tables from a consistent snapshot, and this stream converts its output into statements. No row is
+ * held in memory. Not thread-safe.
  */
 final class MariaDbRowDumper extends BlockInputStream {
     private static final int BLOCK = 1 << 16;

@@ -18,7 +18,7 @@ import java.util.Map;
 import java.util.stream.Stream;
 
 /**
- * A PostgreSQL server, and its programs as they reach it. With no settings that is the local one, as user {@code postgres}.
+ * Runs client programs against a PostgreSQL server; by default the local one, as user {@code postgres}.
  *
  * @param maintenance the database in which {@link #sql} runs
  */

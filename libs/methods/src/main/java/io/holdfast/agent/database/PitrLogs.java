@@ -14,9 +14,9 @@ import java.time.format.DateTimeParseException;
 import java.util.Optional;
 
 /**
- * The logs for point-in-time recovery, with which a backup covers every moment since the previous one. Its folder {@code before} has the
- * earlier dump, which costs no room, and {@code before/logs} what the server has logged since. So no piece needs another, and any of them
- * may expire.
+ * The logs for point-in-time recovery, with which a backup covers every moment since the previous one. Its folder {@code before}
+ * has the earlier dump, which is deduplicated, and {@code before/logs} what the server has logged since. So no piece needs another,
+ * and any of them may expire.
  */
 final class PitrLogs {
     /** The parameter of an output: restore what was committed before this time. */

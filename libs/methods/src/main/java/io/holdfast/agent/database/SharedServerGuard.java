@@ -8,8 +8,8 @@ import java.io.IOException;
 import java.util.List;
 
 /**
- * Guards a server's other databases during a restore, since vouching for a dump is routine after a failover. Putting others' databases at
- * stake by it is a second decision (ADR 39).
+ * Protects a server's other databases during a restore. Trusting a dump is routine after a failover, so exposing other databases to
+ * it needs a separate confirmation (ADR 39).
  */
 final class SharedServerGuard {
     /** The word in a target that takes it. */

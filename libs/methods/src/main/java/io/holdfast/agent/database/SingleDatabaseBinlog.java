@@ -7,7 +7,7 @@ import java.io.InputStream;
 import java.util.BitSet;
 
 /**
- * A binary log as the backup of one database keeps it. The server may be that of several clients' stand-ins, so the rows and
+ * Filters a binary log for the backup of one database. The server may be that of several clients' stand-ins, so the rows and
  * statements of transactions that do not touch the database become zeros. Each event keeps its place, time and size: a dump's
  * position holds, and a file that grows gives the same chunks again.
  *

@@ -16,8 +16,8 @@ import java.util.Objects;
 import java.util.stream.Stream;
 
 /**
- * Looks at the files of a database before {@code sqlite3} does. They may come from a restore of a thief's folder, and are root's
- * then: none of them may lead to another file of this machine.
+ * Validates a database's files before {@code sqlite3} opens them. They may be root-owned files restored from a compromised client,
+ * so none may refer to another file on this machine.
  */
 final class SqliteFileCheck {
     private static final String JOURNAL = "-journal";

@@ -9,7 +9,7 @@ import java.util.ArrayDeque;
 import java.util.Deque;
 import java.util.HexFormat;
 
-/** One restore of a database, with what must be undone unless it reaches its end. Closing it undoes that, newest first. */
+/** The undo log of one database restore. Closing an unfinished restore runs the undo actions in reverse order. */
 final class UndoableRestore implements AutoCloseable {
     /** Why no server gets a stranger's dump. */
     static final String RUNS_AS_CODE =

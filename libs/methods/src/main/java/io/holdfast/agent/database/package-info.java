@@ -1,13 +1,13 @@
 /**
- * The methods for databases. Each runs the database's own programs, and keeps three promises:
+ * Backup methods for databases; start at {@code DatabaseMethods}. Each runs the database's own tools and guarantees that:
  *
  * <ul>
- *   <li>a dump is of one moment, also while the database is written to, and is never on a disk of the client;
- *   <li>a restore builds the database beside the one that is there, and takes its place only when it is whole;
- *   <li>another client's dump reaches no server, unless an operator vouches for it.
+ *   <li>a dump is consistent, even under concurrent writes, and is never written to the client's disk;
+ *   <li>a restore builds the database next to the existing one, and replaces it only when complete;
+ *   <li>another client's dump is loaded into a server only if an operator declares it trusted.
  * </ul>
  *
- * <p>How a server is reached stands in a file on the client ({@code DatabaseConnection}), never in an order.
+ * <p>Connection settings come from a file on the client ({@code DatabaseConnection}), never from a job order.
  */
 @NullMarked
 package io.holdfast.agent.database;

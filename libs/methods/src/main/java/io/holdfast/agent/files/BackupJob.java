@@ -28,8 +28,8 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Makes one data piece of one folder, or of one file. A {@link TreeReader} reads and a {@link PieceWriter} writes;
- * the job joins the two, and keeps the {@link FileCache} from one backup to the next.
+ * Backs up one folder or file as a data piece. A {@link TreeReader} reads and a {@link PieceWriter} writes; the job joins the two,
+ * and keeps the {@link FileCache} from one backup to the next.
  *
  * <p>When the storage answers a commit with ids that it lacks (it lost chunks that the cache, or an
  * earlier answer, said it had), the tree is walked again with the cache's entries for those ids left
@@ -189,7 +189,7 @@ public final class BackupJob {
      * Makes the backup, in the calling thread and {@code workers - 1} more.
      *
      * @throws JobFailed when the source is not there or cannot be read
-     * @throws CancellationException when the monitor was told to cancel
+     * @throws CancellationException when the monitor was cancelled
      * @throws IOException when the storage failed; nothing was committed, or, when the answer to the
      *     commit was lost, perhaps it was
      */

@@ -10,8 +10,8 @@ import java.util.ArrayList;
 import java.util.List;
 
 /**
- * The calls of {@code linux/btrfs.h} that snapshots need. Each takes an open folder, so nobody can lead it elsewhere
- * with a symlink, and the client needs no {@code btrfs} program. Thread-safe.
+ * The ioctls of {@code linux/btrfs.h} for snapshots. They take folder descriptors, which prevents symlink attacks, and need no
+ * {@code btrfs} program. Thread-safe.
  */
 final class BtrfsIoctls {
     /** The inode number of the top folder of every subvolume. */

@@ -47,8 +47,8 @@ final class EmptyTargetCheck {
     }
 
     /**
-     * Who names {@code /etc} as the target of {@code /etc/motd} expects a file. A thief can make it a folder, and fill that with
-     * what he wants in {@code /etc}.
+     * A user who restores {@code /etc/motd} into {@code /etc} expects a file. A compromised client could make it a folder, and so
+     * write arbitrary files into {@code /etc}.
      */
     private static void requireOwnPlace(
             int target, RestoreJob.Spec spec, PieceReader piece, RestoreRoot start)
@@ -67,7 +67,7 @@ final class EmptyTargetCheck {
         }
     }
 
-    /** Asks for each name: a thief's earlier restore may have left more of them than the heap holds. */
+    /** Checks each name separately: restoring a crafted piece may have left more names than fit in the heap. */
     private static void requireFree(byte[] name, int target, RestoreJob.Spec spec)
             throws IOException {
         if (!PathBytes.isSafeName(name)) {

@@ -31,9 +31,8 @@ import java.util.zip.CRC32C;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What the last committed backup of a source read: for each file its size, times, inode and chunks,
- * so that the next one need not read it again. A hint only: the storage proves every piece. It holds keys
- * of chunks: only the agent may read it.
+ * Caches each file's size, times, inode and chunks from a source's last committed backup, so unchanged files are not read again.
+ * Only a hint: the storage verifies every piece. It contains chunk keys, so only the agent may read it.
  *
  * <p>A cache belongs to one {@link Key}. A file of another key, of another version, or damaged, is
  * ignored as a whole; a damaged block makes its folder's files be read again. Only the index (16

@@ -6,7 +6,7 @@ import io.holdfast.chunk.Reference;
 import java.util.List;
 
 /**
- * What a backup has read from a file, and when its attributes were true.
+ * The content that a backup has read from a file, and when its attributes were observed.
  *
  * @param bare whether it is known to have no extended attributes
  */

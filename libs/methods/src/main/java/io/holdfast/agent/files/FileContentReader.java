@@ -24,8 +24,8 @@ import java.util.concurrent.locks.LockSupport;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Reads the content of files into a lane of the piece, and sees whether each file held still meanwhile. One for each
- * worker of a {@link TreeReader}; not thread-safe.
+ * Reads file content into a lane of the piece, and detects files that change while being read. One for each worker of a
+ * {@link TreeReader}; not thread-safe.
  */
 final class FileContentReader {
     private static final long RACY_NANOS = 2_000_000_000L;

@@ -18,8 +18,8 @@ import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Fetches the chunks of files, verifies them, and writes the files into a restore's target. A file gets its name only
- * when it is whole and has its attributes. One for each thread; not thread-safe.
+ * Fetches the chunks of files, verifies them, and writes the files into a restore's target. A file gets its final name only when it
+ * is complete and has its attributes. One for each thread; not thread-safe.
  */
 final class FileContentWriter implements AutoCloseable {
     private static final String DAMAGED = ".holdfast-damaged";

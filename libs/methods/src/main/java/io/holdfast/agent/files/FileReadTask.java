@@ -3,7 +3,7 @@ package io.holdfast.agent.files;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A file that a backup has listed, and must read unless it is known as it is.
+ * A listed file that the backup must read unless the cache shows it unchanged.
  *
  * @param inode null when the file has one name
  * @param before what the cache knows of an earlier state of the file

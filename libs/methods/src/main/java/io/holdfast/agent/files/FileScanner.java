@@ -32,10 +32,8 @@ import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Looks at a tree without reading its files: what stands in a folder, of which type, with which
- * attributes, and what is left out. Everything is named by an open folder and one name in it, so that
- * no symlink is ever followed and no path is too long. Thread-safe: the workers of a job
- * share one and walk different folders at once.
+ * Lists folders with file types and attributes, and applies exclusions, without reading content. Files are addressed by folder
+ * descriptor and name, so no symlink is followed and no path is too long. Thread-safe: a job's workers share one instance.
  *
  * <p>What a user of tar or restic expects, and gets:
  *
@@ -71,7 +69,7 @@ public final class FileScanner {
 
     private static final int MOST_SKIPPED_NAMES = 20;
 
-    /** Whose names are remembered; each file of a thief's tree may have another one. */
+    /** The maximum number of cached owner names; every file of a crafted tree may have a different owner. */
     private static final int MOST_OWNERS = 50_000;
 
     private static final int MOST_XATTR_BYTES = 1 << 20;

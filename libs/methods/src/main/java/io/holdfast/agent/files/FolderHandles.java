@@ -5,11 +5,9 @@ import java.util.Arrays;
 import java.util.List;
 
 /**
- * Folders below one that is open, reached step by step: each from its parent's descriptor, never
- * through a symlink. Whoever replaces a folder by a symlink while a job runs gets an error, not a
- * file of another place; and no path is too long. Keeps the last path open, because neighbours come
- * together. One per thread, not thread-safe; the first folder's descriptor is shared and not closed
- * here.
+ * Opens folders below a root one level at a time, by parent descriptor, without following symlinks. Swapping a folder for a symlink
+ * during a job causes an error, and path length is unlimited. Keeps the last path open for its neighbours. One per thread; the root
+ * descriptor is shared and not closed here.
  */
 class FolderHandles implements AutoCloseable {
     private final int first;

@@ -6,10 +6,9 @@ import java.util.Map;
 import java.util.function.LongUnaryOperator;
 
 /**
- * Shares the heap among the folders that a backup has begun and not written yet. A tree may be a thief's, or any user's, and
- * made to fill it: with long links, attributes, holes, or large folders in each other. So a folder, with those above it, may hold
- * {@value #SHARES} times what is still spare. The heaviest one stops first, and leaves room for all that are light. What folders
- * hold is reckoned; what is spare is measured. Thread-safe.
+ * Divides the heap among a backup's unfinished folders. Any user can craft a tree to exhaust it, with long links, attributes, holes
+ * or nested large folders. So a folder and its ancestors may hold {@value #SHARES} times the remaining free heap: the largest stops
+ * first and leaves space for small ones. Folder usage is estimated; free heap is measured. Thread-safe.
  *
  * @see "Choudhury and Hahne, Dynamic queue length thresholds for shared-memory packet switches, 1998"
  */

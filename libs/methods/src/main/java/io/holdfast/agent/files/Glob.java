@@ -5,9 +5,9 @@ import java.util.regex.Pattern;
 import java.util.regex.PatternSyntaxException;
 
 /**
- * A pattern of a path as gitignore has it: {@code *} and {@code ?} stay within a name, {@code **}{@code /} stands for any
- * number of folders, {@code /**} for all that is in one, {@code [a-z]} for one of some signs, and a backslash takes the
- * next sign as it is. Pure.
+ * A pattern of a path as gitignore has it: {@code *} and {@code ?} stay within a name, {@code **}{@code /} stands for any number of
+ * folders, {@code /**} for all that is in one, {@code [a-z]} for one of a set of characters, and a backslash escapes the next
+ * character. Pure.
  *
  * @see <a href="https://git-scm.com/docs/gitignore">gitignore</a>
  */

@@ -5,9 +5,8 @@ import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The first name of each inode of a piece that has several. A thief's piece of a megabyte can have millions of them, so only
- * so many are remembered as there is memory for: each name of any other inode counts as its first. Names must come as a
- * tree is walked, folder by folder. For one thread.
+ * Maps each hard-linked inode of a piece to its first name. A crafted piece can contain millions, so the map is bounded by memory;
+ * every name of an untracked inode counts as its first. Names must arrive in tree walk order. Not thread-safe.
  */
 final class HardLinkIndex {
     /** Of an entry of the map, its key and its value, but for the name. */

@@ -6,8 +6,8 @@ import java.util.ArrayList;
 import java.util.List;
 
 /**
- * Restores the files that have several names. The first name gets the content; the others wait here, and become links
- * when no file is under way. For the walking thread alone.
+ * Restores hard links. The first name receives the content; the others are queued and linked when no file is being written. Used
+ * only by the walking thread.
  */
 final class HardLinkRestorer {
     private final RestoreState state;

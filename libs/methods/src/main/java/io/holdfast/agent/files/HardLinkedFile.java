@@ -4,7 +4,7 @@ import java.util.ArrayList;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
-/** A file with several names: one of them reads it, the others wait for that. */
+/** A hard-linked file during a backup: it is read under one name while the others wait. */
 final class HardLinkedFile {
     final int number;
 

@@ -5,9 +5,9 @@ import java.util.ArrayList;
 import java.util.List;
 
 /**
- * Cuts the names of a huge folder into slices, which a backup reads as if each were a folder. Then only the names of all
- * its files are in memory at once, and the entries of a few thousand. The names themselves say where a slice begins: a new
- * file changes one slice, and the {@link FileCache} still knows all others.
+ * Splits a huge folder into slices that a backup reads like folders, so memory holds all names but only a few thousand entries.
+ * Slice boundaries are derived from the names, so a new file changes one slice and the {@link FileCache} stays valid for the
+ * others.
  */
 final class LargeFolderSlicer {
     /** A folder with more names is cut. */

@@ -11,7 +11,7 @@ import java.util.Map;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
-/** Where file systems are mounted, as the kernel told this process once. Immutable. */
+/** A snapshot of the kernel's mount table. Immutable. */
 final class MountTable {
     private static final Pattern ESCAPE = Pattern.compile("\\\\([0-3][0-7]{2})");
 

@@ -28,7 +28,7 @@ import org.slf4j.LoggerFactory;
  * @param what is mounted: a device, or {@code host:/export}
  */
 record MountableVolume(Path home, String name, String what, String type, List<String> options) {
-    /** What is mounted in here may be a thief's, so no symlink in it is followed. */
+    /** What is mounted in here may be malicious, so no symlink in it is followed. */
     static final Path MOUNTS = Path.of("/run/holdfast-volumes");
 
     private static final Logger log = LoggerFactory.getLogger(MountableVolume.class);

@@ -9,8 +9,8 @@ import java.util.ArrayList;
 import java.util.List;
 
 /**
- * A file that is being read. Opening follows no symlink and waits for no writer of a pipe, whatever
- * took the file's place since it was looked at. One thread, which opened it.
+ * A file opened for reading. Opening never follows a symlink or blocks on a pipe, even if the file was replaced after listing.
+ * Confined to the opening thread.
  */
 final class OpenFile implements AutoCloseable {
     /** Files of the kernel say that they are empty, and are not. */

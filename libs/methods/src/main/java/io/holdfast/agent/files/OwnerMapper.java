@@ -16,7 +16,7 @@ import java.util.concurrent.atomic.AtomicBoolean;
  * somebody else. Access control lists keep their numbers, because a piece has no names for those.
  */
 final class OwnerMapper {
-    /** The piece may be a thief's: names that cost memory and a look-up are bounded in count and length. */
+    /** The piece may be malicious: names that cost memory and a look-up are bounded in count and length. */
     static final int MOST_NAMES = 20_000;
 
     private static final int MOST_NAME_CHARS = 256;

@@ -8,12 +8,11 @@ import java.util.UUID;
 import java.util.regex.Pattern;
 
 /**
- * Cleans up the partial files, under temporary names, that a restore leaves when its agent is killed. The
- * next restore into the folder removes them. It tells them from those of a restore that still runs by their time: that
- * one has begun after this agent.
+ * Cleans up the partial files, under temporary names, that a restore leaves when its agent is killed. The next restore into the
+ * folder removes those older than this agent's start; newer ones belong to a running restore.
  */
 final class PartialFileCleanup {
-    /** In one folder. A killed restore leaves a few; a thief's piece can have millions of such names. */
+    /** In one folder. A killed restore leaves a few; a malicious piece can have millions of such names. */
     private static final int MOST_AT_ONCE = 10_000;
 
     private static final String BEFORE = ".holdfast-";

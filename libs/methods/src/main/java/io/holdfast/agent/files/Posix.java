@@ -342,7 +342,7 @@ final class Posix {
         return names;
     }
 
-    /** The first names that are wanted, of a folder that a thief may have filled. {@code wanted} must make no system call. */
+    /** The first names that are wanted, of a folder that an attacker may have filled. {@code wanted} must make no system call. */
     static List<byte[]> some(int folder, byte[] path, int most, Predicate<byte[]> wanted)
             throws Failure {
         List<byte[]> names = new ArrayList<>();

@@ -3,8 +3,8 @@ package io.holdfast.agent.files;
 import io.holdfast.chunk.ManifestEntry;
 
 /**
- * Counts the restored files that give their user extra privileges. In a piece of a stolen client they
- * would be the thief's way into the machine that restores it.
+ * Counts the restored files that give their user extra privileges. In a compromised client's piece, they could give an attacker
+ * access to the restoring machine.
  *
  * @param programs files with set-uid, set-gid or capabilities
  * @param devices block and character devices

@@ -11,9 +11,8 @@ import java.util.UUID;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Shares the reading of a tree among a few equal workers. There are two lists: folders to look at, last in first out,
- * so that few are half done at once; and files to read, which go first once there are many of them. Both are bounded
- * by what a folder holds. Thread-safe.
+ * Distributes the reading of a tree among workers. Folders are listed in LIFO order, to keep few in progress; files take priority
+ * once many are queued. Both queues are bounded by a folder's size. Thread-safe.
  */
 final class ReadWorkQueue {
     private static final int ENOUGH_FILES = 256;

@@ -13,30 +13,26 @@ import java.util.List;
 import java.util.UUID;
 
 /**
- * Brings a data piece, or some paths of it, back into a folder. One thread walks the manifest
- * ({@link TreeWriter}); others read chunks in batches, verify and write them ({@link FileContentWriter}).
- * Hard links come when all files are there, modes and times of folders last, deepest first; in a
- * large tree this is done for the part that is complete, so that memory does not grow with the tree.
- * The piece may be a thief's: what is in it costs its own restore, and not the agent.
+ * Restores a data piece, or selected paths, into a folder. One thread walks the manifest ({@link TreeWriter}); others read chunks
+ * in batches, verify and write them ({@link FileContentWriter}). Hard links come when all files are there, modes and times of
+ * folders last, deepest first; in a large tree this is done for the part that is complete, so that memory does not grow with the
+ * tree. The piece is untrusted: it may fail its restore, but not the agent.
  *
- * <p>The target folder stands for the folder that was backed up and takes its attributes (not when
- * only some paths are restored; {@link EmptyTargetCheck} says what it may hold).
- * Everything is reached from the target's descriptor, step by step,
- * and no symlink below it is ever followed, also none that somebody plants meanwhile. Names that are
- * no names ({@code ..}, a slash) are refused.
+ * <p>The target folder stands for the folder that was backed up and takes its attributes (not when only some paths are restored;
+ * {@link EmptyTargetCheck} says what it may hold). Everything is reached from the target's descriptor, step by step, and no symlink
+ * below it is ever followed, also none that somebody plants meanwhile. Invalid names ({@code ..}, a slash) are refused.
  *
- * <p>The target may belong to somebody whom the agent must not serve. So nobody reaches anything
- * before it has its owner and its rights ({@link TargetFolders}), these are changed by descriptor
- * alone, and they are those of the backup, whatever access control lists the target hands down. A
- * folder that somebody exchanged meanwhile gets no attributes. What {@code chattr} sets comes last.
+ * <p>The target may belong to an untrusted user. So files are unreachable until they have their owner and permissions
+ * ({@link TargetFolders}). These are set by descriptor only and come from the backup, regardless of the target's default ACLs. A
+ * folder that was swapped meanwhile gets no attributes. {@code chattr} flags are set last.
  *
  * <p>A file with a chunk that is missing or damaged is named as an error; what came before that
  * chunk is kept as {@code NAME.holdfast-damaged}, and never under the file's own name. The other
  * files go on, and the job fails at the end. What replaces a file is written beside it, and takes its
  * place when it is whole.
  *
- * <p>Holes are holes again, and so are whole chunks of zeros. When {@link #run} returns, everything is on disk ({@link PendingFsyncs}).
- * Owners and devices need root; otherwise that is told once. Owners go by name ({@link OwnerMapper}).
+ * <p>Holes are holes again, and so are whole chunks of zeros. When {@link #run} returns, everything is on disk
+ * ({@link PendingFsyncs}). Owners and devices need root; otherwise one warning is logged. Owners go by name ({@link OwnerMapper}).
  */
 public final class RestoreJob {
     /** Twice as deep as a path can lead that Linux takes at once; only a made-up piece is deeper. */
@@ -150,7 +146,7 @@ public final class RestoreJob {
      *
      * @throws JobFailed when the target cannot be used or the key does not fit; nothing was
      *     written
-     * @throws CancellationException when the monitor was told to cancel; what was written stays
+     * @throws CancellationException when the monitor was cancelled; what was written stays
      * @throws IOException when the storage failed, or the target is full; what was written stays
      */
     public Result run() throws IOException {

@@ -14,10 +14,7 @@ import java.util.Locale;
 import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 
-/**
- * What a restore would do. Writes nothing, not even the target folder. The job's log names what would be
- * replaced.
- */
+/** A dry run of a restore. Writes nothing, not even the target folder. The job's log names what would be replaced. */
 public final class RestorePreview {
     private final RestoreJob.Spec spec;
     private final PieceKey key;
@@ -50,7 +47,7 @@ public final class RestorePreview {
             int errors,
             PrivilegedFileCounts privileged,
             String detour) {
-        /** For people. */
+        /** For display. */
         public String text() {
             return String.format(
                     Locale.ROOT,
@@ -80,7 +77,7 @@ public final class RestorePreview {
      * Looks.
      *
      * @throws JobFailed when the restore would be refused
-     * @throws java.util.concurrent.CancellationException when the monitor was told to cancel
+     * @throws java.util.concurrent.CancellationException when the monitor was cancelled
      */
     public Result run() throws IOException {
         monitor.session(storage);

@@ -48,8 +48,8 @@ record RestoreRoot(ManifestEntry top, IncludeFilter include) {
     }
 
     /**
-     * The piece's several sources, from where the restore begins; none where that is in one of them. The storage has held the
-     * piece to this list, and not its tree: a thief's backup of {@code /home} and {@code /srv} may have an {@code /etc}, too.
+     * The piece's several sources, from where the restore begins; none where that is in one of them. The storage has held the piece
+     * to this list, and not its tree: a malicious backup of {@code /home} and {@code /srv} may have an {@code /etc}, too.
      */
     private static List<String> sources(PieceReader piece, RestoreJob.Spec spec) {
         CatalogRecord record = piece.header().record();

@@ -13,7 +13,7 @@ import java.util.concurrent.atomic.AtomicLong;
 import java.util.concurrent.atomic.AtomicReference;
 import org.jspecify.annotations.Nullable;
 
-/** What the threads of one restore share: the order, the first failure, and the files that failed. Thread-safe. */
+/** The state shared by a restore's threads: the order, the first failure, and the failed files. Thread-safe. */
 final class RestoreState {
     /** Inodes of several names that could not be restored, which is remembered of each. */
     private static final int MAX_FAILED = 100_000;

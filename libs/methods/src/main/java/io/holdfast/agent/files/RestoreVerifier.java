@@ -33,8 +33,8 @@ import java.util.concurrent.CancellationException;
 import java.util.function.Consumer;
 
 /**
- * Reads a restored tree back and compares it with its manifest: every name, type and size, and every
- * file's content, cut and sealed anew. One thread; nothing is changed.
+ * Reads a restored tree back and compares it with its manifest: every name, type and size, and every file's content, chunked and
+ * encrypted again. One thread; nothing is changed.
  */
 public final class RestoreVerifier {
     private static final String OTHER_CONTENT = "differs from the backup";
@@ -104,7 +104,7 @@ public final class RestoreVerifier {
      *
      * @param target what {@link RestoreJob} restored the whole piece into
      * @return chunks whose bytes are those of the manifest
-     * @throws CancellationException when the monitor was told to cancel
+     * @throws CancellationException when the monitor was cancelled
      */
     public long run(ChunkId pieceHeader, Path target) throws IOException {
         byte[] path = PathBytes.of(target);

@@ -5,8 +5,8 @@ import java.util.ArrayDeque;
 import java.util.Deque;
 
 /**
- * Resolves an absolute path name by name through descriptors, so that no folder can be swapped for a symlink meanwhile. Its user decides
- * which symlinks it follows. For one thread.
+ * Resolves an absolute path name by name through descriptors, so that no folder can be swapped for a symlink meanwhile. Its user
+ * decides which symlinks it follows. Not thread-safe.
  */
 final class SafePathResolver implements AutoCloseable {
     /** On one path, as in Linux. */

@@ -6,13 +6,13 @@ import java.util.ArrayList;
 import java.util.List;
 
 /**
- * Gathers neighbouring tiny files of one folder, which then share a chunk: a frame costs more than such a file does, in
- * bytes, in time and in every store's index. The names themselves say where a bundle ends, so a new file changes one
- * bundle, and equal folders give equal chunks. Not thread-safe.
+ * Bundles adjacent tiny files of a folder into one chunk, since a frame's overhead in bytes, time and index space exceeds such a
+ * file. Boundaries are derived from the names, so a new file changes one bundle and equal folders give equal chunks. Not
+ * thread-safe.
  *
- * <p>A bundle is kept or read as a whole. So a piece never holds the bytes of a file that was deleted before it, and an
- * incremental backup names the same chunks as a full one. Its files have one owner: how well a chunk compresses would tell
- * somebody of a secret beside a file that he can write.
+ * <p>A bundle is kept or read as a whole. So a piece never holds the bytes of a file that was deleted before it, and an incremental
+ * backup names the same chunks as a full one. Its files have one owner: otherwise the compression ratio could leak a secret to a
+ * user who can write an adjacent file.
  */
 public final class SmallFileBundler {
     /** A larger file has chunks of its own. */

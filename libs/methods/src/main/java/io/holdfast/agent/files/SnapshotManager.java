@@ -18,15 +18,14 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Makes and removes the snapshots of one agent's jobs. Thread-safe.
+ * Creates and removes the snapshots of one agent's jobs. Thread-safe.
  *
- * <p>A snapshot lies in the folder {@value #FOLDER} at the mount point of its file system, and has its job's id in its
- * name. Before the agent makes one, it writes the mount point into a note, so that it can remove the snapshot after it
- * was killed.
+ * <p>A snapshot is kept in the folder {@value #FOLDER} at the mount point of its file system, and has its job's id in its name.
+ * Before the agent creates one, it writes the mount point into a file, so that it can remove the snapshot after it was killed.
  *
- * <p>The mount point may belong to a user, who can rename the folder, or put something else in its place. So the agent
- * makes and removes snapshots only in an open folder that it has found to be its own and closed to all others, and
- * removes only those with the job's id.
+ * <p>The mount point may belong to a user, who can rename the folder, or put something else in its place. So the agent creates and
+ * removes snapshots only in an open folder that it has found to be its own and closed to all others, and removes only those with
+ * the job's id.
  */
 final class SnapshotManager {
     static final String FOLDER = ".holdfast-snapshots";

@@ -15,8 +15,8 @@ import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The method {@code READ:snap}: files and folders as they were at one moment, read from snapshots of btrfs. Its piece is
- * like one of the {@link FilesMethod}, which also restores it, and the two share what they know of unchanged files.
+ * The method {@code READ:snap}: a point-in-time file backup from btrfs snapshots. Its pieces have the format of
+ * {@link FilesMethod}, which restores them, and the two share the file cache.
  */
 public final class SnapshotMethod implements Method {
     private final FilesMethod files;

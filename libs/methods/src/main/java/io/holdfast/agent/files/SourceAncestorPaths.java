@@ -8,8 +8,8 @@ import java.util.List;
 import java.util.Optional;
 
 /**
- * The paths in a target that are, or lie above, the sources of another machine's piece. A link there would choose what the next
- * backup reads. Paths count from the target.
+ * The target-relative paths of the sources in another machine's piece, and their ancestors. A link restored there would control
+ * what the next backup reads.
  *
  * @param root at and above it, the piece may have only folders
  * @param several one of these may be a file, so only symlinks are barred at and above them

@@ -18,7 +18,7 @@ import java.util.Set;
 import java.util.concurrent.atomic.AtomicInteger;
 import org.jspecify.annotations.Nullable;
 
-/** A folder that a backup is reading, until all its entries are known; or one of the {@link LargeFolderSlicer} of its parent. */
+/** A folder, or a {@link LargeFolderSlicer} slice of one, whose entries a backup is still reading. */
 final class SourceFolder implements PartPieces.Unfinished {
     private static final FileAttributes NO_ATTRIBUTES =
             new FileAttributes(

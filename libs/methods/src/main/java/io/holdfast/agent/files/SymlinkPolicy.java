@@ -10,8 +10,8 @@ import java.util.ArrayList;
 import java.util.List;
 
 /**
- * Decides which symlinks an agent follows on the way to a source or a target. A user who can put one there would choose what root
- * reads or writes. He need not own it for that: he can move a link of root's, or a folder that holds one, wherever he may write.
+ * Decides which symlinks an agent follows on the way to a source or a target. A user who can place one controls what root reads or
+ * writes. Checking its owner is not enough: users can move root's links, or folders containing them, wherever they can write.
  */
 final class SymlinkPolicy {
 

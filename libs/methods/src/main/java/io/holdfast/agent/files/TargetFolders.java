@@ -10,15 +10,12 @@ import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Folders below a restore's target, and in each a place where new things are made before anybody
- * else can reach them.
+ * Manages the folders below a restore's target, each with a private staging area for new files.
  *
- * <p>A file that is given to its owner could be written by him before it gets its setuid bit or its
- * capabilities; a fifo could be replaced by a symlink before it gets its mode; a default access
- * control list of the target would open what the backup keeps closed. None of it can happen in a
- * folder that only this process may enter, and that hands down nothing. Folders that the restore made
- * are such until they are finished. In any other one a workshop is made, a folder of mode 0700, and
- * things get their names when they are whole.
+ * <p>Without staging, a file's owner could modify it before it gets its setuid bit or capabilities, a fifo could be swapped for a
+ * symlink before it gets its mode, and a default ACL could widen permissions. A folder that only this process can enter and that
+ * has no default ACL prevents all this. Folders created by the restore are private until finished. Existing ones get a staging
+ * folder ("workshop") of mode 0700, from which complete files are moved into place.
  */
 final class TargetFolders extends FolderHandles {
     private static final int OTHERS = 0077;

@@ -6,8 +6,8 @@ import java.util.ArrayDeque;
 import java.util.Deque;
 
 /**
- * Records each step in resolving the path of a restore's target. Root's symlinks are followed,
- * and one of them may come from an earlier restore of a thief's piece; so the operator is told the real place.
+ * Records each step in resolving the path of a restore's target. Root's symlinks are followed, and one may have been restored from
+ * a compromised client, so the operator is shown the resolved path.
  */
 final class TargetPathTrace {
     private final Deque<String> names = new ArrayDeque<>();
@@ -15,7 +15,7 @@ final class TargetPathTrace {
     private boolean made;
 
     /**
-     * For a piece that may be a thief's: with a link from one restore, he would choose where the next one writes.
+     * For untrusted pieces: a link from one restore could redirect where the next one writes.
      *
      * @throws JobFailed when a symlink is on the way to the target
      */

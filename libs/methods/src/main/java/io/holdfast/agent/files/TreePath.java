@@ -3,9 +3,8 @@ package io.holdfast.agent.files;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A path below some folder, as its last name and the path of the folder that it is in. Neighbours
- * share that, so a tree takes memory for each name once, however deep it is: as plain bytes, the
- * paths of 4,000 folders in each other could take a gigabyte. Immutable; compared by identity.
+ * A relative path, stored as a name and a link to its parent. Siblings share the parent, so each name is stored once; as plain
+ * bytes, the paths of 4,000 nested folders could take a gigabyte. Immutable; compared by identity.
  */
 final class TreePath {
     /** The folder itself. */

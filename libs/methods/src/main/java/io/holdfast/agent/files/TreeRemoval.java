@@ -9,13 +9,13 @@ import java.util.List;
 import java.util.UUID;
 
 /**
- * Removes a tree that a restore has made, whatever its piece held: folders that nobody may read, files that {@code
- * chattr} has made immutable, paths that are longer than Linux takes at once. Every step goes from the descriptor of an
- * open folder, and follows no link. What stands more than {@value #LEVELS} folders deep is moved up first; nothing else
- * is, since that needs room on the disk. For one thread.
+ * Removes a tree that a restore has made, whatever its piece held: folders that nobody may read, files that {@code chattr} has made
+ * immutable, paths that are longer than Linux takes at once. Every step goes from the descriptor of an open folder, and follows no
+ * link. What stands more than {@value #LEVELS} folders deep is moved up first; nothing else is, since that needs room on the disk.
+ * Not thread-safe.
  */
 public final class TreeRemoval {
-    /** Each level holds so many in memory, however many a thief has put into its folder. */
+    /** The number of names that each level holds in memory, however large the folder is. */
     static final int NAMES_AT_ONCE = 2_000;
 
     /** Immutable and append-only. */

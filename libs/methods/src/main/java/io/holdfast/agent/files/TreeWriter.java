@@ -67,7 +67,7 @@ final class TreeWriter {
         }
     }
 
-    /** A folder whose files are under way, and the folders in it that were made; some are done. */
+    /** A folder whose files are in progress, and the folders in it that were made; some are done. */
     private static final class Level {
         private final Made folder;
         private final List<Made> below;
@@ -147,8 +147,8 @@ final class TreeWriter {
     }
 
     /**
-     * Finishes the folders that are complete, and forgets them. Ends the workers for that: no file
-     * may be under way, and their workshops change the times of folders.
+     * Finishes the folders that are complete, and forgets them. Ends the workers for that: no file may be in progress, and their
+     * workshops change the times of folders.
      */
     private void settle() throws IOException {
         queue.endWorkers();
@@ -408,7 +408,7 @@ final class TreeWriter {
                                 : folder.existed() && (keepsFolders || !include.wants(path));
                 if (!stays && state.isSame(path, folder.found(), Posix.fstat(fd, path))) {
                     attributes.set(fd, path, folder.entry(), folder.existed());
-                    // Above a thief's sources others may be restored: he must not make that
+                    // Others may be restored above these sources, so that must not become
                     // immutable.
                     if (!spec.foreign() || include.isInBounds(path)) {
                         flags.setFirst(fd, path, folder.entry());

@@ -4,7 +4,7 @@ import io.holdfast.chunk.ChunkId;
 import java.util.List;
 
 /**
- * What a storage said to a piece.
+ * A storage service's response to the commit of a piece.
  *
  * @param missing what it lacks, at most 10,000 ids; empty when the piece is durable
  */

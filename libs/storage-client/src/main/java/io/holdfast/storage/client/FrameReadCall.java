@@ -20,8 +20,8 @@ import java.util.concurrent.TimeUnit;
 import java.util.function.Supplier;
 
 /**
- * One read of many frames. The caller's thread asks ahead, takes frames in order and hands them on;
- * at most {@value #PREFETCH} replies wait for it.
+ * A streaming read of many frames. The caller's thread requests ahead and consumes frames in order; at most {@value #PREFETCH}
+ * replies are buffered.
  */
 final class FrameReadCall {
     /** Replies on their way or waiting, at most. */

@@ -18,8 +18,8 @@ import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The stream of frames over a gRPC call. One lock; callbacks only note and signal. A request costs both
- * sides as much as sealing a few kilobytes, so small frames travel together.
+ * A streaming gRPC upload of frames. Uses one lock; callbacks only record state and signal. Small frames are batched, since a
+ * request costs as much as encrypting a few kilobytes.
  */
 final class FrameUploadCall implements StorageClient.PutStream {
     /** A frame of fewer bytes is copied and gathered; of more, sent at once and by itself. */

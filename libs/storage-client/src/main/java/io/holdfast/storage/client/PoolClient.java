@@ -31,9 +31,8 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * A pool, as one storage to whoever sends or reads. Chunks go straight to their owners, nodes to every member. A member that
- * does not answer is left out for the rest of the session, and others stand in: what was sent to it, a commit names as
- * missing.
+ * A client that presents a pool as one storage service. Chunks go directly to their owners, and nodes to every member. An
+ * unresponsive member is replaced by fallbacks for the rest of the session; the commit reports its frames as missing.
  */
 public final class PoolClient implements StorageTarget {
     private static final Logger log = LoggerFactory.getLogger(PoolClient.class);

@@ -20,8 +20,8 @@ import java.util.function.Function;
 import java.util.stream.Collectors;
 
 /**
- * One read of many frames from a pool: from all their owners at once, handed on in the order asked. For an owner that has
- * gone, its stand-in is asked, which fetches from the other site what it has not.
+ * Reads many frames from their owners in a pool in parallel, and delivers them in request order. If an owner is down, its fallback
+ * member is used, which fetches missing frames from the other site.
  */
 final class PoolRead {
     /** Frames of one member that wait for their turn, beside those that its call has fetched ahead. */

@@ -24,7 +24,7 @@ public record PoolResponses<T>(Map<String, T> given, Map<String, RemoteException
     /** How much later than the first one a member may answer a question that takes no work. */
     public static final Duration PROMPT = Duration.ofSeconds(10);
 
-    /** For who waits as long as each call does. */
+    /** Waits as long as each call's own timeout. */
     public static final Duration PATIENT = Duration.ofDays(1);
 
     /** A call to one member. */

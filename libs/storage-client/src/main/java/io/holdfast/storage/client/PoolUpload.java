@@ -16,8 +16,8 @@ import java.util.function.Function;
 import java.util.function.LongConsumer;
 
 /**
- * A stream of frames to a pool: one stream to each member. A frame counts as durable once it is so wherever it was sent, or
- * that member has been left out; the commit says whether it is needed again.
+ * Uploads frames to a pool, with one stream per member. A frame counts as durable once each recipient has acknowledged it or been
+ * excluded; the commit reports whether it must be resent.
  */
 final class PoolUpload implements StorageClient.PutStream {
     private final PoolSession pool;

@@ -14,9 +14,8 @@ import java.util.Arrays;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A {@code PutRequest} as the storage reads it: its frames lie one after the other in a buffer of a
- * pool, copied once from the socket's. Whoever has stored it gives it back with {@link #recycle}. Fields
- * may come in any order.
+ * A parsed {@code PutRequest} whose frames are contiguous in a pooled buffer, copied once from the socket. Call {@link #recycle}
+ * after storing it. Fields may arrive in any order.
  */
 public final class PooledPutRequest {
     /** Frames in one request. */

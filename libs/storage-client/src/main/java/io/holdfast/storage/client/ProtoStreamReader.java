@@ -6,8 +6,8 @@ import java.io.IOException;
 import java.io.InputStream;
 
 /**
- * Protobuf's wire format read field by field from a stream, for the two messages that carry frames:
- * their bytes go where the reader wants them, without an intermediate copy.
+ * A streaming protobuf reader for the two messages that carry frames. It reads bytes directly into the caller's buffer, without an
+ * intermediate copy.
  */
 final class ProtoStreamReader {
     static final int VARINT = 0;

@@ -51,9 +51,9 @@ import java.util.function.LongConsumer;
 import java.util.function.Supplier;
 
 /**
- * A storage, as an agent or another storage calls it. All calls block and may come from any number of
- * threads; each carries a context of its own. An interrupted call leaves the thread's interrupt flag
- * set and throws a {@link RemoteException}.
+ * The gRPC client of one storage service, used by agents and other storage services. All calls block and may come from any number
+ * of threads; each carries a context of its own. An interrupted call leaves the thread's interrupt flag set and throws a
+ * {@link RemoteException}.
  */
 public final class StorageClient implements StorageTarget {
 
@@ -162,7 +162,7 @@ public final class StorageClient implements StorageTarget {
         return WireCodec.bits(reply.getKnown());
     }
 
-    /** In one question. */
+    /** Uses a single request. */
     @Override
     public BitSet lacks(UUID operation, List<ChunkId> pieces) throws RemoteException {
         StorageSession session = replicate(operation);
@@ -219,9 +219,9 @@ public final class StorageClient implements StorageTarget {
     }
 
     /**
-     * Makes a data piece of a PIECE frame. Safe to repeat.
+     * Commits a PIECE frame as a data piece. Idempotent.
      *
-     * @throws RemoteException.Refused STALE_EPOCH in an epoch lower than one obeyed there
+     * @throws RemoteException.Refused STALE_EPOCH in an epoch lower than one accepted there
      */
     @Override
     public CommitResult commitPiece(StorageSession session, byte[] frame) throws RemoteException {
@@ -370,7 +370,7 @@ public final class StorageClient implements StorageTarget {
         }
     }
 
-    /** What the storage holds. */
+    /** Returns the store's size and free space. */
     @Override
     public StoreStatus status() throws RemoteException {
         StoreStatusReply reply =

@@ -26,13 +26,13 @@ public interface StorageTarget {
     /** Names pieces that the client has backed up before, and answers which are there. */
     BitSet know(StorageSession session, List<ChunkId> pieces) throws RemoteException;
 
-    /** Which of these are to be sent. */
+    /** Returns which of these ids must be uploaded. */
     BitSet missing(StorageSession session, List<ChunkId> ids) throws RemoteException;
 
     /** Opens a stream of frames. */
     StorageClient.PutStream put(StorageSession session);
 
-    /** Makes a data piece of a PIECE frame. Safe to repeat. */
+    /** Commits a PIECE frame as a data piece. Idempotent. */
     CommitResult commitPiece(StorageSession session, byte[] frame) throws RemoteException;
 
     /** Reads frames and hands them to {@code sink} in the order of {@code ids}, in this thread. */
@@ -81,6 +81,6 @@ public interface StorageTarget {
     /** A data piece that was committed there, whole, by the id of its PIECE frame; empty when none was. */
     Optional<StoredPiece> piece(ChunkId header) throws RemoteException;
 
-    /** What it holds. */
+    /** Returns the store's size and free space. */
     StoreStatus status() throws RemoteException;
 }

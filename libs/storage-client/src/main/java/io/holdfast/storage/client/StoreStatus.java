@@ -4,7 +4,7 @@ import io.holdfast.chunk.LogPosition;
 import java.util.UUID;
 
 /**
- * What a storage holds.
+ * The size and free space of a store.
  *
  * @param incarnation which store it is
  * @param frames held

@@ -5,7 +5,7 @@ import io.holdfast.chunk.PieceHeader;
 import java.util.UUID;
 
 /**
- * A data piece as its storage has it.
+ * A data piece with its position in a store.
  *
  * @param header what it says of itself
  * @param store incarnation of the store

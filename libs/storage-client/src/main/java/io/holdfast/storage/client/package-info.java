@@ -1,4 +1,4 @@
-/** gRPC clients of one storage or a pool of them, for agents, nodes and other storages. */
+/** gRPC clients of a storage service or pool, used by agents, nodes and other storage services. Start at {@code StorageTarget}. */
 @NullMarked
 package io.holdfast.storage.client;
 

@@ -43,7 +43,7 @@ import org.bouncycastle.operator.OperatorCreationException;
 import org.bouncycastle.operator.jcajce.JcaContentSignerBuilder;
 
 /**
- * An authority of a cluster. What it may certify stands in its own certificate ({@link IssuerIdentity}):
+ * A certificate authority of a cluster. Its own certificate limits what it may certify ({@link IssuerIdentity}):
  *
  * <pre>
  * root                 issuers of members; its key is sealed under the passphrase and taken away

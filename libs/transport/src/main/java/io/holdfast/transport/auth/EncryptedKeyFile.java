@@ -18,7 +18,7 @@ import javax.crypto.spec.GCMParameterSpec;
 import javax.crypto.spec.SecretKeySpec;
 
 /**
- * A private key in a file that a passphrase opens: one PEM block {@value #LABEL} of
+ * A passphrase-encrypted private key file: one PEM block {@value #LABEL} of
  *
  * <pre>
  * offset  bytes  what

@@ -24,9 +24,8 @@ import java.time.temporal.ChronoUnit;
 import java.util.UUID;
 
 /**
- * Tickets: a node signs what an agent may do with a storage for one job, the agent shows it there, and
- * the storage holds it to that. So a stolen agent can do no more than its jobs, and only while somebody
- * orders them. This class signs them, and judges them for one storage. Thread-safe.
+ * Signs job tickets and verifies them for one storage service. A node signs what an agent may do for one job; the agent presents
+ * the ticket, and the storage enforces it. A compromised agent is thus limited to the jobs ordered for it. Thread-safe.
  */
 public final class JobTickets {
     /** How long a ticket opens sessions: a job may wait for its turn that long. */

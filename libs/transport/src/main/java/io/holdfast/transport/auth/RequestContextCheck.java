@@ -18,8 +18,8 @@ import java.util.Set;
 import java.util.UUID;
 
 /**
- * Checks a request's context first: known protocol, own namespace, same cluster, and no lower epoch than one obeyed before. The namespace
- * comes before any epoch is looked at: a rehearsal's token is refused by its type, however high it is. Thread-safe.
+ * Checks a request's context first: known protocol, own namespace, same cluster, and no lower epoch than one accepted before. The
+ * namespace comes before any epoch is looked at: a rehearsal's token is refused by its type, however high it is. Thread-safe.
  *
  * <table>
  * <caption>A higher epoch than the one obeyed here</caption>
@@ -57,7 +57,7 @@ public final class RequestContextCheck {
      * A context that passed.
      *
      * @param epoch of the sender
-     * @param stale true when a higher epoch has been obeyed (only {@link #acceptStale} gives this)
+     * @param stale true when a higher epoch has been accepted (only {@link #acceptStale} gives this)
      * @param operation the sender's operation id; all zeros when it gave none
      */
     public record Accepted(Epoch epoch, boolean stale, UUID operation) {}
@@ -98,7 +98,7 @@ public final class RequestContextCheck {
         }
     }
 
-    /** @return whether a still higher one was obeyed meanwhile */
+    /** @return whether a still higher one was accepted meanwhile */
     private boolean higher(Epoch epoch) {
         PeerIdentity peer = PeerIdentity.current();
         if (peer.role().equals(speaker(namespace))) {
@@ -120,7 +120,7 @@ public final class RequestContextCheck {
         return false;
     }
 
-    /** Whose epochs are obeyed in a namespace. */
+    /** Whose epochs are accepted in a namespace. */
     static String speaker(EpochNamespace namespace) {
         return namespace == EpochNamespace.DRILL ? PeerIdentity.REHEARSAL : PeerIdentity.NODE;
     }
@@ -139,7 +139,7 @@ public final class RequestContextCheck {
      * Obeys an epoch that a node has given, durably.
      *
      * @param from that node
-     * @return false when a higher one was obeyed before
+     * @return false when a higher one was accepted before
      * @throws StatusRuntimeException REFUSED (impossible), UNAVAILABLE (could not be made durable)
      */
     boolean obey(Epoch epoch, PeerIdentity from) {
@@ -202,7 +202,7 @@ public final class RequestContextCheck {
         }
     }
 
-    /** The highest epoch obeyed. */
+    /** The highest epoch accepted. */
     public Epoch maxEpoch() {
         return guard.max();
     }

@@ -53,7 +53,7 @@ public record SignedBytes(ByteString signature, List<ByteString> chain) {
     }
 
     /**
-     * Who has signed these bytes for this purpose.
+     * Verifies the signature for this purpose and returns the signer.
      *
      * @param judge knows whom its cluster trusts now
      * @throws GeneralSecurityException when nobody of this cluster has, or they are others

@@ -14,9 +14,9 @@ import java.util.regex.Pattern;
 import java.util.zip.CRC32C;
 
 /**
- * The highest epoch that this process has obeyed or promised, in a file. It never falls, also across
- * crashes and power loss: a higher epoch is durable before {@link #observe} returns. Thread-safe; an
- * epoch equal to the present one costs one volatile read.
+ * Persists the highest epoch that this process has accepted or promised, for fencing. It never falls, also across crashes and power
+ * loss: a higher epoch is durable before {@link #observe} returns. Thread-safe; an epoch equal to the present one costs one
+ * volatile read.
  *
  * <p>The file is text, three lines, each ended by a line feed:
  *
@@ -78,17 +78,17 @@ public final class EpochGuard {
         return Files.notExists(file) ? create(file, first) : open(file);
     }
 
-    /** The highest epoch obeyed. */
+    /** The highest epoch accepted. */
     public Epoch max() {
         return max;
     }
 
     /**
-     * Obeys {@code epoch}: returns when it is the highest, durably.
+     * Accepts {@code epoch}: returns when it is the highest, durably.
      *
-     * @throws StaleEpochException when a higher one was obeyed before; nothing changed
+     * @throws StaleEpochException when a higher one was accepted before; nothing changed
      * @throws ImpossibleEpochException as {@link #requirePossible}; nothing changed
-     * @throws IOException when it could not be made durable: it is not obeyed, try again
+     * @throws IOException when it could not be made durable: it is not accepted, try again
      */
     public void observe(Epoch epoch) throws StaleEpochException, IOException {
         Epoch now = max;
@@ -112,10 +112,9 @@ public final class EpochGuard {
     }
 
     /**
-     * Believes an epoch, or not.
+     * Checks that an epoch is plausible.
      *
-     * @throws ImpossibleEpochException when it is too far beyond the highest that was obeyed, see {@link
-     *     Epoch#mayFollow}
+     * @throws ImpossibleEpochException when it is too far beyond the highest that was accepted, see {@link Epoch#mayFollow}
      */
     public void requirePossible(Epoch epoch) {
         Epoch now = max;

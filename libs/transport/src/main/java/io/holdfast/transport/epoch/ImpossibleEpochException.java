@@ -2,7 +2,7 @@ package io.holdfast.transport.epoch;
 
 import io.holdfast.standard.Epoch;
 
-/** An epoch that no change of the active site can have led to. Refused, whoever says it. */
+/** The epoch cannot have resulted from any change of the active site. Refused regardless of the sender. */
 public final class ImpossibleEpochException extends IllegalArgumentException {
     /** Tells that {@code offered} came where {@code max} was the highest that was known. */
     public ImpossibleEpochException(Epoch offered, Epoch max) {

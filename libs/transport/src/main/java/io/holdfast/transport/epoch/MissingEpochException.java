@@ -3,9 +3,8 @@ package io.holdfast.transport.epoch;
 import java.io.IOException;
 
 /**
- * The durable epoch is missing or unreadable, so this process cannot know whom it may obey. It must
- * not serve until an operator admits it again with the cluster's present epoch; it never starts over
- * at epoch 0.
+ * The stored epoch is missing or unreadable, so this process cannot fence requests. It must not serve until an operator readmits it
+ * with the cluster's current epoch; it never restarts at epoch 0.
  */
 public final class MissingEpochException extends IOException {
     /** With a message that names the file, what is wrong with it and what to do. */

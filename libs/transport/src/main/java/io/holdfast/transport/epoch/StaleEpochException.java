@@ -2,11 +2,11 @@ package io.holdfast.transport.epoch;
 
 import io.holdfast.standard.Epoch;
 
-/** A request of an epoch lower than one that was obeyed before. Refused: certainly not done. */
+/** The request's epoch is lower than one already accepted. The request had no effect. */
 public final class StaleEpochException extends Exception {
     private final Epoch max;
 
-    /** Tells that {@code offered} came after {@code max} had been obeyed. */
+    /** Tells that {@code offered} came after {@code max} had been accepted. */
     public StaleEpochException(Epoch offered, Epoch max) {
         super(
                 "Refused epoch "
@@ -17,7 +17,7 @@ public final class StaleEpochException extends Exception {
         this.max = max;
     }
 
-    /** The highest epoch obeyed. */
+    /** The highest epoch accepted. */
     public Epoch max() {
         return max;
     }

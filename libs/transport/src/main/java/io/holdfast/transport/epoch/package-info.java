@@ -1,6 +1,6 @@
 /**
- * Fencing: the highest epoch that this process has obeyed, kept durably. Everything
- * that answers requests calls {@link io.holdfast.transport.epoch.EpochGuard#observe} first.
+ * Fencing: persists the highest epoch that this process has accepted. Every request handler calls
+ * {@link io.holdfast.transport.epoch.EpochGuard#observe} first.
  */
 @NullMarked
 package io.holdfast.transport.epoch;

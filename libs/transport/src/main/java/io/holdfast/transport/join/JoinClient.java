@@ -35,9 +35,8 @@ import javax.net.ssl.HttpsURLConnection;
 import javax.net.ssl.SSLContext;
 
 /**
- * Joins a cluster with a token: {@link #claim}, store the result, {@link #done}. He knocks at every door until the
- * leader of the active site answers. His key is on disk before he does, so that a join which broke off anywhere can be
- * repeated on this machine, and on no other. For one thread.
+ * Joins a cluster with a token: {@link #claim}, store the result, {@link #done}. Tries every node until the active site's leader
+ * responds. The key is written to disk first, so an interrupted join can be retried on this machine and no other. Not thread-safe.
  */
 public final class JoinClient {
     private static final int CONNECT_MILLIS = 4_000;
@@ -110,12 +109,12 @@ public final class JoinClient {
         }
     }
 
-    /** The key that he has made. */
+    /** The private key generated for this join. */
     public PrivateKey key() {
         return pair.getPrivate();
     }
 
-    /** The door that has answered last. */
+    /** The join endpoint that responded last. */
     public Endpoint door() {
         return doors.getFirst();
     }

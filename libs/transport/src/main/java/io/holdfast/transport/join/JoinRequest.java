@@ -11,17 +11,17 @@ import java.util.UUID;
  *
  * @param invitation its id
  * @param proof {@link JoinToken#proof}
- * @param mark known to this newcomer alone: who comes again with it has lost the answer, and is no second one
- * @param key the public half of a key that he has made; an agent's is certified
+ * @param mark a value known only to this client, which distinguishes a retry from a second use of the token
+ * @param key the client's newly generated public key; an agent's is certified
  */
 public record JoinRequest(UUID invitation, String proof, String mark, PublicKey key) {
-    /** No knock is longer. */
+    /** The maximum size of a join request. */
     public static final int MAX_BYTES = 1024;
 
     /** Where an invitation is taken. */
     public static final String CLAIM = "/join/claim";
 
-    /** Where the newcomer says that he has kept the answer. */
+    /** The path at which the client confirms that it has stored the response. */
     public static final String DONE = "/join/done";
 
     /** Reads {@link #print}. @throws FormatException when it is none */
@@ -45,7 +45,7 @@ public record JoinRequest(UUID invitation, String proof, String mark, PublicKey 
                 .print();
     }
 
-    /** What the record knows this newcomer by. */
+    /** What the cluster state knows this newcomer by. */
     public String claim() {
         return JoinToken.digest(mark + " " + EcKeys.print(key));
     }

@@ -34,12 +34,12 @@ import javax.crypto.spec.GCMParameterSpec;
 import javax.crypto.spec.SecretKeySpec;
 
 /**
- * The token with which a newcomer joins: {@code holdfast1.ROLE.BYTES@HOST:PORT,HOST:PORT}. The bytes, in base64url, are the id
- * of the invitation (16), a secret (16), and the beginning of the SHA-256 of the cluster's root in PEM (16); the
- * addresses are the doors of nodes.
+ * The token with which a newcomer joins: {@code holdfast1.ROLE.BYTES@HOST:PORT,HOST:PORT}. The bytes, in base64url, are the id of
+ * the invitation (16), a secret (16), and the beginning of the SHA-256 of the cluster's root in PEM (16); the addresses are the
+ * nodes' join ports.
  *
- * <p>The secret never reaches a server. Two values are derived from it by HMAC: the {@link #proof}, which a door is
- * shown, and the key of the parcel, which the cluster keeps for the newcomer and cannot open. Immutable.
+ * <p>The secret never reaches a server. Two values are derived from it by HMAC: the {@link #proof}, which is sent to the node, and
+ * the key of the payload, which the cluster keeps for the newcomer and cannot decrypt. Immutable.
  */
 public final class JoinToken {
     /** No token is longer. */
@@ -133,12 +133,12 @@ public final class JoinToken {
         return role;
     }
 
-    /** Where to knock. */
+    /** The nodes' join endpoints. */
     public List<Endpoint> doors() {
         return doors;
     }
 
-    /** The id of its invitation in the record; no secret. */
+    /** The id of its invitation in the cluster state; no secret. */
     public UUID invitation() {
         ByteBuffer in = ByteBuffer.wrap(bytes);
         return new UUID(in.getLong(), in.getLong());
@@ -149,12 +149,12 @@ public final class JoinToken {
         return Arrays.equals(fingerprint(certificate), 0, PART, bytes, 2 * PART, 3 * PART);
     }
 
-    /** What a door is shown. The record has its {@link #digest} alone. */
+    /** The proof that is sent to the node. The cluster state stores only its {@link #digest}. */
     public String proof() {
         return HexFormat.of().formatHex(derive("proof"));
     }
 
-    /** Seals a parcel for the holder of this token: base64 of a nonce and AES-256-GCM. */
+    /** Seals a payload for the holder of this token: base64 of a nonce and AES-256-GCM. */
     public String seal(Json parcel, SecureRandom random) {
         byte[] nonce = new byte[NONCE_BYTES];
         random.nextBytes(nonce);
@@ -173,7 +173,7 @@ public final class JoinToken {
         }
     }
 
-    /** Opens a parcel. @throws FormatException when it was changed, or sealed for another token */
+    /** Opens a payload. @throws FormatException when it was changed, or sealed for another token */
     public JsonView open(String parcel) {
         try {
             byte[] all = Base64.getDecoder().decode(parcel);

@@ -7,10 +7,10 @@ import java.net.spi.InetAddressResolverProvider;
 import java.util.stream.Stream;
 
 /**
- * The JDK's resolver of host names, for everybody but its reader of certificates. That one takes an odd host of any URI for an
- * address, and asks the DNS for it before any signature is checked: a stranger could have a port's threads wait for minutes.
- * It is known by the stack, since the JDK also parses certificates again, past {@link SafeCertificateFactory}. The JDK finds this
- * class on the class path. Thread-safe.
+ * A host name resolver that blocks lookups by the JDK's certificate parser and delegates all others. That parser resolves malformed
+ * URI hosts before any signature check, so an attacker could stall a port's threads for minutes. It is recognized by stack
+ * inspection, since the JDK also reparses certificates outside {@link SafeCertificateFactory}. The JDK finds this class on the
+ * class path. Thread-safe.
  */
 public final class CertificateDnsBlocker extends InetAddressResolverProvider {
     /** For the JDK's service loader. */

@@ -22,9 +22,8 @@ import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The JDK's reader of X.509 certificates, behind {@link DerValidator}. It takes that one's place in the whole process, because TLS parses a
- * stranger's certificates before it asks any trust manager. It decodes PEM itself, since the JDK takes that in a handshake, too.
- * Thread-safe.
+ * The JDK's X.509 certificate factory, guarded by {@link DerValidator}. Installed process-wide, because TLS parses untrusted
+ * certificates before calling a trust manager. Decodes PEM itself, since the JDK accepts that in handshakes too. Thread-safe.
  */
 public final class SafeCertificateFactory extends CertificateFactorySpi {
     private static final String NAME = "Holdfast";
@@ -37,7 +36,7 @@ public final class SafeCertificateFactory extends CertificateFactorySpi {
         this.jdk = jdk;
     }
 
-    /** From now on every new {@link CertificateFactory} of this process is this one. Harmless when repeated. */
+    /** From now on every new {@link CertificateFactory} of this process is this one. Idempotent. */
     public static void install() {
         try {
             Security.insertProviderAt(

@@ -1,8 +1,8 @@
 /**
- * The cluster's own certificates: an offline root, an issuing authority for each site under it, and
- * leaves that carry cluster, role and id as a URI; their files in PEM. {@link
- * io.holdfast.transport.auth.CertificateAuthority} needs Bouncy Castle on the class path (an optional
- * dependency: agents only read certificates); {@link io.holdfast.transport.pki.Pem} needs the JDK alone.
+ * Parsing, validation and PEM files ({@link io.holdfast.transport.pki.Pem}) of the cluster's certificates, using only the JDK. The
+ * hierarchy is an offline root, issuing CAs, and leaves that carry cluster, role and id in a URI. Issuing is done by
+ * {@link io.holdfast.transport.auth.CertificateAuthority}, which needs Bouncy Castle (optional, since agents only read
+ * certificates).
  */
 @NullMarked
 package io.holdfast.transport.pki;

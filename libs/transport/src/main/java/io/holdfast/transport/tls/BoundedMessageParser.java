@@ -28,11 +28,10 @@ import java.util.ArrayList;
 import java.util.List;
 
 /**
- * Parses an agent's messages so that they take little more memory than their size. Protobuf keeps fields that it
- * does not know, at 30 times their size or more: two messages of 8 MiB would end a server. Here they are left
- * out, and a message has at most {@value #MAX_BYTES} bytes and {@value #MAX_VALUES} values: each of those that it knows
- * takes fifty bytes, however short it is. The streams that carry frames have readers of
- * their own, which are not touched. Why it refuses something goes into logs and reports, and is one line.
+ * Parses an agent's messages so that they take little more memory than their size. Protobuf retains unknown fields at 30 times
+ * their size or more, so two 8 MiB messages could crash a server. This parser discards them and allows at most {@value #MAX_BYTES}
+ * bytes and {@value #MAX_VALUES} values, since each known value takes fifty bytes. Frame streams have their own readers. Rejection
+ * reasons are single lines, for logs and reports.
  */
 final class BoundedMessageParser implements ClientInterceptor {
     /** Room for the header of a piece, or for the longest path in a listing. */

@@ -22,7 +22,7 @@ import java.util.function.BiFunction;
 import javax.net.ssl.SSLSession;
 import org.slf4j.LoggerFactory;
 
-/** TLS as gRPC does it, for connections whose peer is bounded. This is the one place where gRPC shows them so early. */
+/** gRPC's TLS negotiator with per-peer limits added. It is gRPC's only hook this early in a connection. */
 final class BoundedTlsNegotiator implements ProtocolNegotiator {
     private static final RefusalLogger COMPLAINTS =
             new RefusalLogger(
@@ -31,7 +31,7 @@ final class BoundedTlsNegotiator implements ProtocolNegotiator {
     private final ProtocolNegotiator tls;
     private final BiFunction<Channel, Http2Connection, HandshakeListener> met;
 
-    /** @param met told of each new connection, before its handshake */
+    /** @param met notified of each new connection, before its handshake */
     private BoundedTlsNegotiator(
             ProtocolNegotiator tls, BiFunction<Channel, Http2Connection, HandshakeListener> met) {
         this.tls = tls;

@@ -10,9 +10,9 @@ import java.util.List;
 import java.util.Optional;
 
 /**
- * The rights in the certificate of an operator or of his deputy: a second URI, {@code holdfast:rights:viewer}. An
- * administrator has none. A program from before there were rights finds two identities in such a certificate and refuses
- * it, where it would else take a viewer for an administrator.
+ * The permissions in an operator's or delegate's certificate, as a second URI: {@code holdfast:rights:viewer}. Administrators have
+ * no such URI. Releases that predate permissions see two identities and reject the certificate, rather than treating a viewer as an
+ * administrator.
  */
 public final class CertifiedRights {
     private static final String SCHEME = "holdfast:rights:";

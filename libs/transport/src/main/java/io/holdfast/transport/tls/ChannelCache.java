@@ -15,7 +15,7 @@ import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
 /**
- * One channel for each endpoint and who is expected there, made when first asked for. Thread-safe.
+ * Caches one lazily created gRPC channel per endpoint and expected peer identity. Thread-safe.
  *
  * <p>A cluster may have more clients than a node should keep channels for. Each {@value #PER_TURN} new channels are a turn.
  * When a turn ends, the channels to agents go that have no connection, and that nobody has asked for in this turn.
@@ -47,7 +47,7 @@ public final class ChannelCache implements AutoCloseable {
         this(tls, (_, _, _) -> {});
     }
 
-    /** @param alarms told when somebody else answers than was meant */
+    /** @param alarms notified when somebody else answers than was meant */
     public ChannelCache(TlsMaterial tls, SecurityAlarms alarms) {
         this.tls = tls;
         this.alarms = alarms;
@@ -132,8 +132,8 @@ public final class ChannelCache implements AutoCloseable {
     }
 
     /**
-     * Cuts the channels to agents that were revoked since, with their calls. By itself a call finds that out with its
-     * next message only, and a thief need not send one. Looks at each channel.
+     * Cuts the channels to agents that were revoked since, with their calls. By itself a call finds that out with its next message
+     * only, and an attacker need not send one. Looks at each channel.
      */
     public void cutRevoked() {
         cut(key -> !key.revoked().equals(revoked(key.roles(), key.id())));

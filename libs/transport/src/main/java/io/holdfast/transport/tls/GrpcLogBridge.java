@@ -9,8 +9,8 @@ import java.util.logging.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Routes gRPC's log into ours. It tells of each bad frame of a peer, with a page of stack trace: here
- * that is a line, and not more of them than {@link RefusalLogger} lets through.
+ * Routes gRPC's log into ours. gRPC logs a stack trace for each bad frame from a peer; this reduces it to one line, rate-limited by
+ * {@link RefusalLogger}.
  */
 final class GrpcLogBridge extends Handler {
     private static final org.slf4j.Logger log = LoggerFactory.getLogger(GrpcLogBridge.class);

@@ -43,7 +43,7 @@ public final class GrpcServerHost implements AutoCloseable {
             this.tls = tls;
         }
 
-        /** Who is told of agents that call what is not for them; unless said, the log alone. */
+        /** Sets the receiver of alarms about unauthorized calls by agents. By default they are only logged. */
         public Builder alarms(SecurityAlarms told) {
             alarms = told;
             return this;

@@ -221,7 +221,7 @@ public final class GrpcTls {
     /**
      * The same, for a peer of this role and id alone.
      *
-     * @param alarms told when somebody else answers there
+     * @param alarms notified when somebody else answers there
      */
     public static ManagedChannel channel(
             Endpoint endpoint, TlsMaterial tls, String role, String id, SecurityAlarms alarms) {

@@ -6,8 +6,8 @@ import io.grpc.netty.shaded.io.netty.handler.codec.http2.Http2Stream;
 import org.slf4j.LoggerFactory;
 
 /**
- * Counts the HTTP/2 streams of an agent. A call that is refused is over, but its stream stays, with all its headers,
- * until the caller ends it, too. Whoever leaves too many loses the connection. For one connection.
+ * Limits the open HTTP/2 streams on one agent connection. A refused call's stream and headers stay in memory until the caller
+ * closes it too, so a peer that leaves too many open is disconnected.
  */
 final class Http2StreamLimiter extends Http2ConnectionAdapter {
     /** On all ports of a process; an agent's calls are far fewer, see {@link PeerAuthInterceptor#AGENT_CALLS}. */

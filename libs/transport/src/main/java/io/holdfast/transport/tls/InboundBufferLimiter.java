@@ -19,21 +19,20 @@ import org.jspecify.annotations.Nullable;
 import org.slf4j.LoggerFactory;
 
 /**
- * Limits the buffered input from an agent, between TLS and HTTP/2. What comes of a message stays in memory until somebody reads it,
- * as one object for each DATA frame, which keeps the buffer that it came in. So whoever sends a message in frames of
- * one byte, or each byte among many others, would fill a process' memory with little effort. Here the content of each
- * DATA frame gets a buffer of its own ({@link UnpooledBuffers}), and counts for what it takes until it has been read ({@link UnparsedByteTracker}). Who keeps too
- * much, or pads DATA, which no gRPC does, loses the connection.
+ * Limits the buffered input from an agent, between TLS and HTTP/2. Each unread DATA frame retains the buffer it arrived in, so
+ * one-byte frames could cheaply exhaust memory. Each frame's content is therefore copied to its own buffer
+ * ({@link UnpooledBuffers}) and counted until read ({@link UnparsedByteTracker}). A peer that exceeds the limit or pads DATA, which
+ * gRPC never does, is disconnected.
  *
- * <p>What a peer is sent counts too, until the peer has taken it. gRPC waits with messages until there is room, but not
- * with refusals, nor with answers to pings: whoever asks for them and reads none loses the connection. Messages that wait
- * are counted by {@link OutboundBufferLimiter}, and dropped as soon as their stream is reset.
+ * <p>Unsent output counts too: gRPC applies flow control to messages, but not to refusals or ping replies, so a peer that triggers
+ * these without reading is disconnected. {@link OutboundBufferLimiter} counts queued messages, which are dropped when their stream
+ * is reset.
  *
- * <p>Settings, pings, windows, empty messages and whatever else carries none cost this process more than the peer. gRPC sends some
- * for what it gets, and hardly any otherwise; so may a peer.
+ * <p>Settings, pings, window updates and empty messages cost this process more than the peer, so they are limited in proportion to
+ * real traffic, as gRPC sends them.
  *
- * <p>A peer also says how many bytes of headers it remembers, and gRPC then remembers as many of those that it sends: it
- * is told no more than is usual. For one connection.
+ * <p>The header table size that a peer advertises is capped at the usual value, since gRPC retains that many bytes of sent headers.
+ * One instance per connection.
  */
 final class InboundBufferLimiter extends ChannelDuplexHandler {
     private static final RefusalLogger COMPLAINTS =

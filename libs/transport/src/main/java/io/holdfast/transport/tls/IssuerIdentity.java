@@ -10,8 +10,8 @@ import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
 /**
- * What an issuing authority may certify: the URI {@code holdfast-issuer://<cluster>/<scope>/<id>} of
- * its own certificate. {@link TlsMaterial} refuses whatever it certified beyond.
+ * The identity and scope of an issuing CA: the URI {@code holdfast-issuer://<cluster>/<scope>/<id>} in its certificate.
+ * {@link TlsMaterial} rejects certificates issued outside that scope.
  *
  * @param cluster whose authority it is
  * @param scope what it may certify
@@ -77,7 +77,7 @@ public record IssuerIdentity(UUID cluster, Scope scope, String id) {
         };
     }
 
-    /** Whether it stands in for the issuer of members, so that one newcomer can certify his own keys. */
+    /** Whether it is a delegate of the member CA, with which one new member certifies its own keys. */
     public boolean isDeputy() {
         return scope == Scope.NODE || scope == Scope.OPERATOR;
     }

@@ -14,9 +14,9 @@ import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.Consumer;
 
 /**
- * Limits the messages that wait to be sent to an agent, between gRPC and HTTP/2. A message waits there until the agent opens its window,
- * whatever has become of its call. So messages are counted here until they have left, and who lets more wait than its calls can have
- * loses the connection. How long they wait does not matter: a line may stall. For one connection.
+ * Limits the messages that wait to be sent to an agent, between gRPC and HTTP/2. A message stays queued until the agent opens its
+ * flow-control window, even after its call ends. A peer with more queued than its calls can account for is disconnected. There is
+ * no time limit, since a link may stall. One instance per connection.
  */
 final class OutboundBufferLimiter extends ChannelOutboundHandlerAdapter {
     /** More than all reads that a storage allows an agent have on their way, with the largest frames. */

@@ -17,7 +17,7 @@ import javax.net.ssl.SSLPeerUnverifiedException;
 import javax.net.ssl.SSLSession;
 
 /**
- * Who a peer is: the URI {@code holdfast://<cluster>/<role>/<id>} of its certificate.
+ * The identity of a peer: the URI {@code holdfast://<cluster>/<role>/<id>} of its certificate.
  *
  * @param cluster the cluster that certified it
  * @param role one of {@link #ROLES}
@@ -138,7 +138,7 @@ public record PeerIdentity(UUID cluster, String role, String id) {
     }
 
     /**
-     * Who calls, in a gRPC handler.
+     * The caller of the current gRPC handler.
      *
      * @throws io.grpc.StatusRuntimeException UNAUTHORIZED when nobody has been identified
      */
@@ -155,7 +155,7 @@ public record PeerIdentity(UUID cluster, String role, String id) {
     }
 
     /**
-     * Who calls, when its role is among {@code roles}.
+     * The caller, if its role is among {@code roles}.
      *
      * @param what is being called, for the message
      * @throws io.grpc.StatusRuntimeException UNAUTHORIZED otherwise

@@ -18,9 +18,9 @@ import java.util.Set;
 import java.util.UUID;
 
 /**
- * Judges a peer's certificates: issued under the cluster's root, each by somebody who may certify it
- * ({@link IssuerIdentity}), and naming an identity of the same cluster. Dates and revocations are judged
- * apart, on every call, so that an expired member of the cluster can be told so.
+ * Verifies a peer's certificate chain: it leads to the cluster's root, each issuer is within its scope ({@link IssuerIdentity}),
+ * and the identity belongs to this cluster. Validity and revocation are checked separately on every call, so that an expired member
+ * gets a clear error.
  */
 final class PeerVerifier {
     /** To compare two names, the JDK normalises them, in a time that grows with the square of their length. */

@@ -9,8 +9,8 @@ import java.util.function.LongSupplier;
 import org.slf4j.Logger;
 
 /**
- * Logs refused peers at a limited rate, so that outsiders cannot fill a disk. What is left out is counted, and told with the next line.
- * Thread-safe.
+ * Logs refused peers at a limited rate, so that outsiders cannot fill a disk. Suppressed entries are counted and reported in the
+ * next line. Thread-safe.
  */
 final class RefusalLogger {
     /** Longest line, in characters; what strangers say of themselves is part of it. */

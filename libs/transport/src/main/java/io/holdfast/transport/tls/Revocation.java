@@ -21,8 +21,7 @@ import java.util.TreeSet;
 import java.util.regex.Pattern;
 
 /**
- * An operator's signed word that certificates are revoked. It proves itself: whoever passes it on, a node
- * or a file, cannot make one. As text it is one line of words:
+ * A certificate revocation signed by an operator, so the nodes and files that relay it cannot forge one. Its text form is one line:
  *
  * <pre>
  * holdfast-revocation-1 CLUSTER UNTIL SUBJECT,SUBJECT SIGNATURE CERTIFICATE CERTIFICATE

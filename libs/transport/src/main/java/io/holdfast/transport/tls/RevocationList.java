@@ -22,9 +22,8 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * What this process knows to be revoked: a file of signed lines ({@link Revocation}) that only grows, so
- * that a revoked certificate stays revoked when the process starts again and nobody can be asked.
- * Thread-safe.
+ * The revocations known to this process, in an append-only file of signed lines ({@link Revocation}), so that they survive a
+ * restart even if no node is reachable. Thread-safe.
  */
 public final class RevocationList implements RevocationLookup {
     /** One that is signed for a later time than this from now on is refused: it would hold for ever. */
@@ -49,8 +48,8 @@ public final class RevocationList implements RevocationLookup {
     }
 
     /**
-     * Opens the file, or begins an empty list where there is none. A line that cannot be read is left out
-     * and logged: the record brings it back, and a damaged file must keep nobody from starting.
+     * Opens the file, or begins an empty list where there is none. A line that cannot be read is left out and logged: the cluster
+     * state brings it back, and a damaged file must keep nobody from starting.
      *
      * @param tls says whose operators may revoke
      */
@@ -151,7 +150,7 @@ public final class RevocationList implements RevocationLookup {
      * Refuses from now on, while it {@link #isCurrent}, the agents of clients that are not there: nobody could revoke them.
      * To be said again when a client has gone, so that its connections end.
      *
-     * @param there whether the record has the client with this id; asked on every call
+     * @param there whether the cluster state has the client with this id; asked on every call
      */
     public synchronized void clients(Predicate<String> there) {
         isClient = there;
@@ -181,7 +180,7 @@ public final class RevocationList implements RevocationLookup {
         return current;
     }
 
-    /** Says whether the cluster's record was read; a new list counts as current. */
+    /** Says whether the cluster state was read; a new list counts as current. */
     public void current(boolean now) {
         current = now;
     }

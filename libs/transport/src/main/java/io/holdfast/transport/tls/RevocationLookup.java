@@ -31,8 +31,8 @@ public interface RevocationLookup {
     }
 
     /**
-     * Whether this process knows what the cluster has revoked. A node that has just started does not
-     * before it has read the record, and serves no agent until then.
+     * Whether this process knows what the cluster has revoked. A node that has just started does not before it has read the cluster
+     * state, and serves no agent until then.
      */
     default boolean isCurrent() {
         return true;

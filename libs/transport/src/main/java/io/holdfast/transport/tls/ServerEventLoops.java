@@ -18,8 +18,8 @@ import io.grpc.netty.shaded.io.netty.util.concurrent.DefaultThreadFactory;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The threads of all gRPC servers of this process, and their sockets, which ask a {@link ConnectionLimiter} before anything is made
- * for a new connection. gRPC lets nobody near its own.
+ * The event loops and server sockets of all gRPC servers in this process. They consult a {@link ConnectionLimiter} before
+ * allocating anything for a connection; gRPC's defaults offer no such hook.
  */
 final class ServerEventLoops {
     /** Set on every accepted channel. */

@@ -104,7 +104,7 @@ public final class TlsMaterial {
         return new TlsMaterial(credentials, clock, Optional.empty());
     }
 
-    /** Who this process is. */
+    /** This process's identity. */
     public PeerIdentity identity() {
         return identity;
     }
@@ -129,7 +129,7 @@ public final class TlsMaterial {
         return key;
     }
 
-    /** From now on peers whose certificates are revoked there are refused. */
+    /** Sets the revocations against which peers are checked from now on. */
     public void obey(RevocationLookup newest) {
         revocations = newest;
     }
@@ -189,7 +189,7 @@ public final class TlsMaterial {
         }
     }
 
-    /** Who a peer is. @throws CertificateException when it is none, or none now */
+    /** Verifies and identifies a peer. @throws CertificateException when it is not a currently valid peer */
     public PeerIdentity judge(List<X509Certificate> peer) throws CertificateException {
         PeerVerifier.Verified verified = verifier.verify(peer, clock.instant());
         verified.requireValidAt(clock.instant());
@@ -206,7 +206,7 @@ public final class TlsMaterial {
         return Revocation.verify(signed, verifier, clock.instant());
     }
 
-    /** What decides about expiry. */
+    /** The clock for expiry checks. */
     public InstantSource clock() {
         return clock;
     }
@@ -292,17 +292,17 @@ public final class TlsMaterial {
         return new IdentityTrustManager((peers, _) -> identify(peers, expected));
     }
 
-    /** Whom one means by an address. */
+    /** Maps an address to the identity expected there. */
     public interface ExpectedPeer {
         /** The id in the certificate of whoever answers there; empty where anybody of the role may. */
         Optional<String> at(@Nullable String host, int port);
     }
 
     /**
-     * The same for one role; whoever is dialled must also be whom one means.
+     * Like the above for one role, and also requires the dialled peer to have the expected identity.
      *
      * @param twin the key of another one with the same name, who is not meant: a client's agent at the other site
-     * @param alarms told of the address at which another one answered. Not of that one: whoever has the address can pass a
+     * @param alarms notified of the address at which another one answered. Not of that one: whoever has the address can pass a
      *     connection on to anybody
      */
     public X509ExtendedTrustManager trustManager(
@@ -355,7 +355,7 @@ public final class TlsMaterial {
     }
 
     /**
-     * Who signed something, by the certificates that came with it.
+     * Verifies a signer's certificate chain and returns its identity.
      *
      * @param chain its certificate, then the issuing authority's
      * @throws CertificateException when it is nobody of this cluster, of no such role, or not valid now

@@ -5,9 +5,9 @@ import java.util.ArrayDeque;
 import java.util.Deque;
 
 /**
- * Estimates what gRPC still buffers of one stream from the bytes alone, since Netty and gRPC copy buffers freely. It keeps what it has
- * not taken from HTTP/2 yet, the message that it is taking, and the one before, which a call may not have parsed: a unary one parses its
- * request only when the stream ends. For one thread.
+ * Estimates what gRPC still buffers of one stream from the bytes alone, since Netty and gRPC copy buffers freely. It keeps what it
+ * has not taken from HTTP/2 yet, the message that it is taking, and the one before, which a call may not have parsed: a unary one
+ * parses its request only when the stream ends. Not thread-safe.
  */
 final class UnparsedByteTracker {
     /** Objects that a DATA frame takes until it is read, in bytes. */

@@ -4,9 +4,9 @@ import io.grpc.netty.shaded.io.netty.buffer.ByteBuf;
 import io.grpc.netty.shaded.io.netty.buffer.Unpooled;
 
 /**
- * Unpooled buffers, for data whose size and lifetime an agent controls. Netty's pool has room for each size and thread apart,
- * and frees it when the last buffer in it has gone: who keeps one in 32 holds forty times what he is counted for. These are of no
- * pool, which costs little beside what TLS does to the same bytes.
+ * Unpooled buffers, for data whose size and lifetime an agent controls. Netty's pool allocates per size and thread, and frees a
+ * block only with its last buffer, so retaining one buffer in 32 holds forty times the accounted memory. Unpooled allocation costs
+ * little compared with TLS.
  */
 final class UnpooledBuffers {
     /** Up to here, the objects of a buffer outside the heap would take about as much of it. */

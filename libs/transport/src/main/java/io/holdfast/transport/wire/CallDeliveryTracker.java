@@ -14,8 +14,8 @@ import io.grpc.Status;
 import java.util.concurrent.atomic.AtomicBoolean;
 
 /**
- * Notes of every failed call whether its request can have left this process, so that {@link RpcErrors}
- * tells Unavailable (certainly not done) from Unknown. Part of every channel of {@code GrpcTls}.
+ * Records whether a failed call's request may have left this process, so that {@link RpcErrors} tells Unavailable (certainly not
+ * done) from Unknown. Part of every channel of {@code GrpcTls}.
  */
 public final class CallDeliveryTracker implements ClientInterceptor {
     /** Has no state of its own. */

@@ -6,7 +6,7 @@ import java.io.IOException;
 import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 
-/** A call to another process that did not succeed. Sealed by what the caller can do about it. */
+/** A failed remote call. The subtypes distinguish what the caller can do about it. */
 public abstract sealed class RemoteException extends IOException {
     private RemoteException(String message, @Nullable Throwable cause) {
         super(message, cause);
@@ -41,12 +41,12 @@ public abstract sealed class RemoteException extends IOException {
             return next;
         }
 
-        /** With {@code STALE_EPOCH}: the highest epoch that the server has obeyed. */
+        /** With {@code STALE_EPOCH}: the highest epoch that the server has accepted. */
         public Optional<Epoch> maxEpoch() {
             return Optional.ofNullable(maxEpoch);
         }
 
-        /** True when the server has obeyed a higher epoch. */
+        /** True when the server has accepted a higher epoch. */
         public boolean stale() {
             return code == ErrorDetail.Code.STALE_EPOCH;
         }

@@ -59,7 +59,7 @@ public final class RpcErrors {
      *
      * @param message what happened, to which thing
      * @param next what to do next; may be empty
-     * @param maxEpoch with STALE_EPOCH: the highest epoch obeyed
+     * @param maxEpoch with STALE_EPOCH: the highest epoch accepted
      */
     public static StatusRuntimeException status(
             ErrorDetail.Code code, String message, String next, @Nullable Epoch maxEpoch) {
@@ -187,7 +187,7 @@ public final class RpcErrors {
         };
     }
 
-    /** The status and, in its trailers, the detail of somebody whose words must not begin another line. */
+    /** Reduces an untrusted peer's status, and the detail in its trailers, to single lines. */
     public static Status inOneLine(Status status, Metadata trailers) {
         byte[] encoded = trailers.get(DETAIL);
         if (encoded != null) {

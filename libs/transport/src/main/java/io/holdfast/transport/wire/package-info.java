@@ -1,7 +1,6 @@
 /**
- * What every call of Holdfast's wire protocols shares: ids as bytes, the request context with cluster
- * and epoch, and errors that keep <em>refused</em>, <em>unavailable</em> and <em>unknown</em> apart
- * from the server's handler to the caller.
+ * Shared parts of the RPC protocols: id encoding, the request context with cluster and epoch, and errors that distinguish
+ * <em>refused</em>, <em>unavailable</em> and <em>unknown</em> outcomes end to end.
  */
 @NullMarked
 package io.holdfast.transport.wire;

@@ -11,8 +11,8 @@ import java.util.concurrent.atomic.AtomicLong;
 
 /**
  * Limits the bytes that a server's unauthenticated peers hand to the JDK's TLS, where a parsed hello takes up to 35 times its size.
- * Once they have sent {@value #OF_ALL} bytes together, whoever sends more than a usual handshake is cut before that is
- * parsed. To close older ones would not do: their memory is free only after a thread has read all that waits. Thread-safe.
+ * Once they total {@value #OF_ALL} bytes, any peer that sends more than a normal handshake is disconnected before parsing. Closing
+ * older connections would not help, since their memory is freed only after pending input is read. Thread-safe.
  */
 public final class HandshakeMemoryLimit {
     private static final int USUAL = 6 << 10;

@@ -9,9 +9,9 @@ import io.netty.handler.codec.http.HttpServerCodec;
 import io.netty.handler.codec.http.HttpUtil;
 
 /**
- * Cuts a connection on which the head of a request has more than {@value #MOST} parts: headers, cookies, media types, fields
- * of the query. Each becomes objects of a hundred bytes and more, however short it is, so a bound on bytes is none on memory.
- * They are counted before the HTTP codec, which keeps what it has of a head that never ends. For one connection.
+ * Closes a connection whose request head has more than {@value #MOST} parts: headers, cookies, media types, query fields. Each
+ * takes at least a hundred bytes of heap, so a byte limit does not bound memory. Counts ahead of the HTTP codec, which buffers
+ * incomplete heads. One instance per connection.
  */
 public final class RequestHeaderLimiter extends ChannelInboundHandlerAdapter {
     /** A browser sends some fifty, and a form in the query as many again. */

@@ -12,7 +12,7 @@ import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The last steps: a dry run to review, or the restore itself. Pure.
+ * The model of the last restore steps: the dry run to review, or the restore itself. Pure.
  *
  * @param next id for the restore after a dry run: a form that is sent twice starts one
  * @param needsPassphrase whether that needs a grant which this node does not hold
@@ -41,7 +41,7 @@ public record RestoreJobStep(
      */
     public record Counted(
             long files, long bytes, long replaced, long kept, long free, String caution) {
-        /** The record keeps these numbers in the job's message alone. Empty when an agent words it otherwise. */
+        /** The cluster state keeps these numbers in the job's message alone. Empty when an agent words it otherwise. */
         static Optional<Counted> in(String message) {
             return COUNTED.matcher(message)
                     .results()

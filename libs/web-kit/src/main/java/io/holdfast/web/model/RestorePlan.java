@@ -13,7 +13,7 @@ import java.util.UUID;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What goes where. Pure.
+ * The selection and destination of a restore. Pure.
  *
  * @param client name or id of the one that receives it
  * @param target folder there

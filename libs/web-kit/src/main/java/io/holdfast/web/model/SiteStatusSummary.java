@@ -95,7 +95,7 @@ public record SiteStatusSummary(StandingView view) {
         return passive().nodes().isEmpty();
     }
 
-    /** Whether somebody gives orders. */
+    /** Whether there is a leader. */
     public boolean hasLeader() {
         return active().nodes().stream().anyMatch(StandingView.Node::leader);
     }

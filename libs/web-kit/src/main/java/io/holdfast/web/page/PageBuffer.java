@@ -10,8 +10,8 @@ import java.io.Writer;
 import java.nio.charset.StandardCharsets;
 
 /**
- * The bounded buffer that a page is rendered into. A client's words have their bounds, but a page repeats and escapes them; so no page
- * may outgrow {@value #MOST_BYTES} bytes, whatever its template does.
+ * The bounded buffer that a page is rendered into. Pages repeat and escape client-supplied text, so their total size is capped at
+ * {@value #MOST_BYTES} bytes.
  */
 public final class PageBuffer extends OutputStream {
     static final int MOST_BYTES = 8 << 20;

@@ -11,7 +11,7 @@ import java.lang.annotation.Retention;
 import java.lang.annotation.RetentionPolicy;
 import java.lang.annotation.Target;
 
-/** A controller of pages. Its methods take a {@code ConsoleRequest}, run on virtual threads, and may block. */
+/** Marks a page controller. Its methods take a {@code ConsoleRequest}, run on virtual threads, and may block. */
 @Retention(RetentionPolicy.RUNTIME)
 @Target(ElementType.TYPE)
 @Controller

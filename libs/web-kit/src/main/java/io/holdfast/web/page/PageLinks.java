@@ -10,7 +10,7 @@ import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
-/** Addresses of pages, and command lines. Pure. */
+/** Builds page URLs and command lines. Pure. */
 public final class PageLinks {
     private static final Pattern LOCAL = Pattern.compile("/(?!/)[!-~&&[^\\\\]]*");
 

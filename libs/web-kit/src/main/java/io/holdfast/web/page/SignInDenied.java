@@ -1,6 +1,6 @@
 package io.holdfast.web.page;
 
-/** A refused sign-in. The message is for that person, and tells a stranger nothing about accounts. */
+/** A refused sign-in. The message is shown to the user and reveals nothing about accounts. */
 public final class SignInDenied extends Exception {
     private static final long serialVersionUID = 1;
 

@@ -8,7 +8,7 @@ import java.util.Arrays;
 import java.util.Map;
 import java.util.Objects;
 
-/** Stylesheets and scripts. An address has a sum of the content, so browsers keep them until an upgrade. */
+/** Serves stylesheets and scripts. URLs contain a content hash, so browsers cache them until an upgrade. */
 public final class StaticAssets {
     private static final String WEBJARS = "/META-INF/resources/webjars/";
     private static final String CSS = "text/css; charset=utf-8";

@@ -26,10 +26,7 @@ import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
 
-/**
- * One browser request at the console or the portal: its input, whether to trust it, and the ways to respond. For one
- * thread at a time.
- */
+/** One browser request at the console or the portal: its input, whether to trust it, and the ways to respond. Not thread-safe. */
 public abstract class WebExchange {
     private static final String TOAST = "__Host-toast";
     private static final int MAX_TOAST = 300;
@@ -74,7 +71,7 @@ public abstract class WebExchange {
                 .isPresent();
     }
 
-    /** Whether it is a form of another site. Browsers say so; other programs have no cookie that a stranger could borrow. */
+    /** Whether this is a cross-site form submission. Browsers report that; other clients have no cookies to abuse. */
     public boolean isForged() {
         if (reads()) {
             return false;
@@ -96,14 +93,14 @@ public abstract class WebExchange {
                 "Open this site yourself, and do it there.");
     }
 
-    /** It has shown a session of that person: no flood of strangers takes the place of its connection. */
+    /** Marks the connection as authenticated for this user, so that anonymous floods cannot evict it. */
     public void welcome(String who) {
         if (request instanceof NettyHttpRequest<?> netty) {
             BrowserConnectionLimits.welcome(netty.getChannelHandlerContext().channel(), who);
         }
     }
 
-    /** What somebody without a session gets in the place of a page; empty when it may go on. */
+    /** The response for a request without a session; empty if it may proceed. */
     public Optional<HttpResponse<?>> stopStranger() {
         if (!isOpen()) {
             return Optional.of(go(PageLinks.to("/login", "back", reads() ? address() : null)));
@@ -127,7 +124,7 @@ public abstract class WebExchange {
                                 "Go back, load the page again, and repeat it."));
     }
 
-    /** Gives an answer the headers that every one has. */
+    /** Adds the headers that every response has. */
     public static void seal(MutableHttpResponse<?> response) {
         response.header("Content-Security-Policy", POLICY)
                 .header("X-Content-Type-Options", "nosniff")
@@ -222,7 +219,7 @@ public abstract class WebExchange {
         return toast().isEmpty() ? answer : answer.cookie(toastCookie("", 0));
     }
 
-    /** Sends the browser to a page of this server; to the first one, if the path leads anywhere else. */
+    /** Redirects to a page of this server, or to the home page if the path leads elsewhere. */
     public MutableHttpResponse<?> go(String path) {
         return request.getHeaders().contains("HX-Request")
                 ? HttpResponse.ok().header("HX-Redirect", PageLinks.local(path))
@@ -230,7 +227,7 @@ public abstract class WebExchange {
                         .header("Location", PageLinks.local(path));
     }
 
-    /** The same after something has gone well, which the page there says in a toast. */
+    /** Redirects after a success, and shows a toast on the next page. */
     public MutableHttpResponse<?> done(String path, String toast) {
         String brief = toast.length() > MAX_TOAST ? toast.substring(0, MAX_TOAST) + "…" : toast;
         return go(path).cookie(toastCookie(URLEncoder.encode(brief, StandardCharsets.UTF_8), 60));

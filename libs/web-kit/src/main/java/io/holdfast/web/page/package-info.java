@@ -1,4 +1,4 @@
-/** What the console and the portal serve pages with: server, authentication filter, assets, formatting. */
+/** Web infrastructure shared by the console and the portal: server, authentication filter, assets, formatting. */
 @NullMarked
 package io.holdfast.web.page;
 

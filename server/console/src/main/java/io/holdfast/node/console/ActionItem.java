@@ -13,7 +13,7 @@ import java.util.regex.Pattern;
 /**
  * A problem from {@code status} in a page's words, with a button in place of its command. Pure.
  *
- * @param page on which somebody goes on with it
+ * @param page where the user can resolve it
  */
 public record ActionItem(String text, String button, String page) {
     private static final String CLIENT = "client ";

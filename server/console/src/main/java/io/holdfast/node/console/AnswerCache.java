@@ -16,8 +16,8 @@ import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Caches slow answers for each user, so that a page opens at once even when a site is down. One question of a kind is under way at a
- * time, and none is asked unless a page wants it. Thread-safe.
+ * Caches slow answers for each user, so that a page opens at once even when a site is down. At most one request of each kind is in
+ * flight, and only on a page's demand. Thread-safe.
  */
 @Singleton
 final class AnswerCache {
@@ -27,10 +27,10 @@ final class AnswerCache {
     /** So long an answer lasts of which only the clock moves anything: "the last 24 hours". */
     static final Duration KEPT = Duration.ofMinutes(1);
 
-    /** So long after the record the catalogs have heard of a change. */
+    /** So long after the cluster state the catalogs have heard of a change. */
     static final Duration SETTLES = Duration.ofSeconds(5);
 
-    /** While the record keeps changing, an open page has a question asked for a three-hundredth of the time, and at least so often. */
+    /** While the cluster state keeps changing, an open page has a question asked for a three-hundredth of the time, and at least so often. */
     static final Duration LONGEST_PAUSE = KEPT;
 
     private static final Duration FIRST = Duration.ofSeconds(15);

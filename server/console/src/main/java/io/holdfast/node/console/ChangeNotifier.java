@@ -8,7 +8,7 @@ import reactor.core.publisher.Sinks;
 public final class ChangeNotifier {
     private final Sinks.Many<String> told = Sinks.many().multicast().directBestEffort();
 
-    /** The record has changed. Does not block. */
+    /** The cluster state has changed. Does not block. */
     public synchronized void tell() {
         var _ = told.tryEmitNext("changed");
     }

@@ -22,22 +22,22 @@ import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** A command that runs for a person, or has run. It keeps no secret that was typed. Thread-safe. */
+/** A running or finished command of a console user. Retains no entered secrets. Thread-safe. */
 public final class CommandRun {
     private static final int RESULT_CHARS = 4 << 20;
     private static final int NOTE_CHARS = 1 << 20;
 
-    /** How it stands. */
+    /** The state of a run. */
     public enum State {
         /** It has not ended. */
         RUNNING("live", "running"),
         /** All of it. */
         DONE("good", "done"),
-        /** Its output names what was left out, or what needs somebody. */
+        /** Its output names what was left out, or what needs attention. */
         REMARKS("warn", "done, with warnings"),
         /** It has said what it would do, and stopped. */
         UNCONFIRMED("warn", "needs your confirmation"),
-        /** Four eyes. */
+        /** Awaiting two-person approval. */
         WAITING("warn", "waits for a second person"),
         /** Certainly not done. */
         REFUSED("bad", "refused"),
@@ -59,7 +59,7 @@ public final class CommandRun {
             return tone;
         }
 
-        /** For people. */
+        /** For display. */
         public String words() {
             return words;
         }
@@ -140,7 +140,7 @@ public final class CommandRun {
         Optional.ofNullable(thread).ifPresent(Thread::interrupt);
     }
 
-    /** How it stands when it has ended, or after that time. */
+    /** Waits until the run ends or the time is up, and returns its state. */
     public State await(Duration patience) {
         var _ = Uninterruptibles.awaitUninterruptibly(ended, patience);
         return state;
@@ -178,7 +178,7 @@ public final class CommandRun {
         return values;
     }
 
-    /** How it stands now. */
+    /** The current state. */
     public State state() {
         return state;
     }

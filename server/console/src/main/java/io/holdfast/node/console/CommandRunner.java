@@ -18,8 +18,8 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 
 /**
- * Runs commands of {@code holdfast} in this process, each as the person who asks ({@link CommandSandbox}), and keeps what they have
- * written for a while, in memory and for that person alone. Thread-safe.
+ * Runs {@code holdfast} commands in this process as the requesting user ({@link CommandSandbox}). Keeps their output in memory for
+ * a while, visible only to that user. Thread-safe.
  */
 @Singleton
 public final class CommandRunner {
@@ -44,7 +44,7 @@ public final class CommandRunner {
         return "/do/" + command.words().replace(' ', '/');
     }
 
-    /** Whether the command with these words is offered to the person. The gate still decides each of its calls. */
+    /** Whether the command with these words is offered to the person. The node still authorizes each of its calls. */
     public static boolean may(ConsoleRequest visit, String words) {
         return ConsoleCommand.find(words).filter(o -> o.isFor(visit.rights())).isPresent();
     }

@@ -23,7 +23,7 @@ import java.util.Optional;
 import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
-/** One request for a console page: the user, and the node as that user sees it. For one thread at a time. */
+/** One request for a console page: the user, and the node as that user sees it. Not thread-safe. */
 public final class ConsoleRequest extends WebExchange {
     private static final Duration FRESH = Duration.ofSeconds(1);
     private static final Duration PERSON_WAITS = Duration.ofMillis(30);
@@ -62,7 +62,7 @@ public final class ConsoleRequest extends WebExchange {
         return person.isPresent();
     }
 
-    /** Who is signed in. */
+    /** The signed-in user. */
     public ConsoleUser person() {
         return person.orElseThrow();
     }
@@ -72,12 +72,12 @@ public final class ConsoleRequest extends WebExchange {
         return person().caller().id();
     }
 
-    /** What the person may do: a page offers nothing else. The node checks it all the same. */
+    /** The user's permissions. Pages offer nothing beyond them, and the node enforces them regardless. */
     public Rights rights() {
         return person().caller().rights();
     }
 
-    /** For whom answers are kept: who has other rights now is not shown what the old ones could see. */
+    /** The user's cache key. It includes the permissions, so that results cached under older ones are not shown. */
     String asker() {
         return name() + " " + rights();
     }
@@ -92,7 +92,7 @@ public final class ConsoleRequest extends WebExchange {
         return context.as(person(), Origin.of(request().getRemoteAddress()));
     }
 
-    /** How the two sites stand, which is known at once; the same all through a page. */
+    /** The status of both sites; available immediately, and constant within a request. */
     public SiteStatusSummary sites() {
         if (sites == null) {
             sites = new SiteStatusSummary(api().standing());
@@ -109,8 +109,8 @@ public final class ConsoleRequest extends WebExchange {
     }
 
     /**
-     * What is slow to ask: an answer no older than {@code fresh}; or, rather than keep the person waiting, the last one.
-     * The page then says its age and fetches the new one by itself.
+     * Returns a slow query's result, no older than {@code fresh}, or the last one rather than keep the user waiting. The page then
+     * shows its age and refreshes automatically.
      *
      * @param question names what is asked, with its parameters
      */
@@ -130,8 +130,8 @@ public final class ConsoleRequest extends WebExchange {
     }
 
     /**
-     * What is slow to ask, and changes with the record alone: the last answer stands until that does, or what needs
-     * somebody, or a catalog. While the page has one of before, it says its age.
+     * Returns a slow query's result, cached until the cluster state, the open problems or a catalog change. A page that uses an
+     * outdated one shows its age.
      */
     public <T> CachedAnswer<T> kept(String question, Function<NodeApi, T> ask) {
         StatusView now = status();

@@ -5,6 +5,6 @@ import java.util.Optional;
 
 /** Resolves the signed-in user of a request. Asked at every request; may block. Thread-safe. */
 public interface SessionResolver {
-    /** Whose request this is; empty without a session that is good now. */
+    /** Returns the request's user; empty without a valid session. */
     Optional<ConsoleUser> find(HttpRequest<?> request);
 }

@@ -1,9 +1,9 @@
 /**
- * The web console: pages that every node of local and DR renders, one port above its REST API. This package has what all
- * pages share; the pages stand in the packages below it, their templates in {@code src/main/jte}.
+ * The web console, which every local and DR node serves on the port after its REST port. This package holds shared code; the pages
+ * are in subpackages, and their templates in {@code src/main/jte}.
  *
- * <p>The console has no power of its own: a page asks {@link io.holdfast.node.api.NodeApi} as the person who is signed in
- * (ADR 16). The beans exist only in the context that {@link io.holdfast.web.page.PageServer} starts.
+ * <p>The console has no privileges of its own: a page calls {@link io.holdfast.node.api.NodeApi} as the signed-in user (ADR 16).
+ * The beans exist only in the context that {@link io.holdfast.web.page.PageServer} starts.
  */
 @NullMarked
 @Configuration

@@ -46,7 +46,7 @@ import javax.net.ssl.TrustManagerFactory;
 import javax.net.ssl.X509TrustManager;
 import org.slf4j.LoggerFactory;
 
-/** The {@link AlertTransport} for mail, webhooks and programs. It keeps no connection and no thread between two letters. */
+/** The {@link AlertTransport} for mail, webhooks and programs. Keeps no connection or thread between messages. */
 final class AlertChannels implements AlertTransport {
     /** How long one letter may take. */
     static final Duration LIMIT = Duration.ofSeconds(30);

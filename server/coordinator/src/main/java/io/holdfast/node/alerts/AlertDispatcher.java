@@ -27,8 +27,8 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Sends the alerts of one node, each in its own thread, so that one that hangs delays no other. Without an alert
- * it looks at nothing. Rounds are for one thread; the rest is thread-safe.
+ * Sends the alerts of one node, each in its own thread, so that one that hangs delays no other. Does nothing if no alert is
+ * configured. Rounds run on one thread; the rest is thread-safe.
  */
 public final class AlertDispatcher {
     private static final Logger LOG = LoggerFactory.getLogger(AlertDispatcher.class);
@@ -49,7 +49,7 @@ public final class AlertDispatcher {
      *
      * @param data its data folder
      * @param key of its certificate
-     * @param record writes into the record, or throws
+     * @param record writes into the cluster state, or throws
      */
     public AlertDispatcher(
             String self,

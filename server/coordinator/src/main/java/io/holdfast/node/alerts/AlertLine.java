@@ -8,7 +8,7 @@ import java.util.Set;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
-/** One line of an alert message. Its words may be a thief's: they are one short line, without tags and URLs. */
+/** One line of an alert message. Its text is untrusted, so it is reduced to one short line without tags or URLs. */
 record AlertLine(String kind, String subject, String what, String next) {
     static final String NO_LEADER = "no-leader";
     static final String ALARM = "alarm";

@@ -16,10 +16,10 @@ import java.util.stream.Collectors;
 /**
  * One alert message, in each of its formats. Pure. Each form is bounded, and says what it leaves out; none is read as markup.
  *
- * @param id the same when the same news are sent again, by whichever node
- * @param news what its readers do not know yet
- * @param over what they were told, and is so no more
- * @param still keys of the problems reported earlier that are not resolved
+ * @param id stable when any node resends the same content
+ * @param news problems not yet reported to the recipients
+ * @param over reported problems that are now resolved
+ * @param still number of reported problems that are still open
  * @param whole whether the sender speaks for the cluster, not only for itself
  */
 record AlertMessage(

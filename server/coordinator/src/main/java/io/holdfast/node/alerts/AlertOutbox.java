@@ -24,8 +24,8 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * The delivery state of one alert at one node. A letter is the difference between what is so and what its readers were told; it is sent
- * first and noted then, so that a crash between the two repeats it and never loses it. Rounds come one at a time.
+ * The delivery state of one alert at one node. A message is the difference between the current and the reported problems. It is
+ * sent first and recorded afterwards, so a crash may repeat it but never loses it. Rounds must not overlap.
  */
 final class AlertOutbox {
     private static final Logger LOG = LoggerFactory.getLogger(AlertOutbox.class);
@@ -38,7 +38,7 @@ final class AlertOutbox {
     private final Consumer<StateCommand> record;
     private final AlertRateLimiter pacing = new AlertRateLimiter();
 
-    /** What was sent, until the record is seen to have it. */
+    /** What was sent, until the cluster state is seen to have it. */
     private List<StateCommand.AlertTold> unnoted = List.of();
 
     private volatile Optional<HostHealthReport.UnsentAlert> lack = Optional.empty();

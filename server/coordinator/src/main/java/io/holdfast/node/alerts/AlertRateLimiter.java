@@ -8,7 +8,7 @@ import java.util.List;
 import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
-/** Limits how often one alert sends. Pure: times are given, as spans since any fixed moment. For one thread at a time. */
+/** Limits how often one alert sends. Pure: times are given, as spans since any fixed moment. Not thread-safe. */
 final class AlertRateLimiter {
     /** After {@link #BURST} messages, one in so long; but for urgent ones. */
     static final Duration EVERY = Duration.ofMinutes(10);
@@ -57,7 +57,7 @@ final class AlertRateLimiter {
     }
 
     void sent(AlertMessage message, Duration now) {
-        // The cluster's own troubles are told each time: they are no thief's, and the second may be
+        // Cluster problems are reported each time: no client causes them, and the second may be
         // the real one.
         message.over().stream().filter(n -> !n.isUrgent()).forEach(n -> restless.put(n.key(), now));
         nowNanos = now.toNanos();

@@ -5,7 +5,7 @@ import java.io.IOException;
 import java.util.List;
 import java.util.Optional;
 
-/** Delivers alert messages from a node. What it throws is for people, and has no secret in it. Thread-safe. */
+/** Delivers alert messages from a node. Exception messages are user-facing and contain no secrets. Thread-safe. */
 interface AlertTransport {
     /** Looks whether this node has what an alert needs, without sending. @throws IOException saying what it lacks */
     void check(Resource alert) throws IOException;

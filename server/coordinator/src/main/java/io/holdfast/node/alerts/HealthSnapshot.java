@@ -12,7 +12,7 @@ import java.util.Set;
  * @param needs as {@code holdfast status} has them there
  * @param leader who leads the active site
  * @param silent the other nodes that do not answer, but for those of an abandoned site
- * @param peers the other nodes that answer and have the record, each with the names of the alerts that it cannot send
+ * @param peers the other nodes that answer and have the cluster state, each with the names of the alerts that it cannot send
  */
 public record HealthSnapshot(
         ClusterState state,

@@ -11,7 +11,7 @@ import java.util.UUID;
 /**
  * One message to a data owner. Pure.
  *
- * @param id the same when the same news are sent again, by whichever node
+ * @param id stable when any node resends the same content
  * @param portal {@code https://HOST:PORT}
  * @param news at least one, oldest first
  */

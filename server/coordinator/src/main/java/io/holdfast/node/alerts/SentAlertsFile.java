@@ -17,7 +17,7 @@ import java.util.Objects;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** A file of the alerts that a node has sent by itself, since the cluster state cannot be written without a leader. For one thread. */
+/** A file of the alerts that a node has sent by itself, since the cluster state cannot be written without a leader. Not thread-safe. */
 public final class SentAlertsFile {
     private static final Logger LOG = LoggerFactory.getLogger(SentAlertsFile.class);
     private static final int MOST_BYTES = 1 << 20;

@@ -33,7 +33,7 @@ import javax.net.ssl.SSLSocket;
 import org.eclipse.angus.mail.smtp.SMTPTransport;
 import org.jspecify.annotations.Nullable;
 
-/** Sends a message as plain-text mail. Where TLS is asked for, the server's name is checked, and nothing goes without. */
+/** Sends a message as plain-text mail. If TLS is configured, it is mandatory and the server's name is verified. */
 final class SmtpSender {
     private static final int CONNECT_MILLIS = 10_000;
     private static final Pattern STATUS =

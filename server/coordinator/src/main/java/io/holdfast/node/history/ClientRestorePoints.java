@@ -28,7 +28,7 @@ import java.util.stream.Stream;
 
 /** Computes what each client can be restored to now. Pure; it looks at the newest jobs of the clients that it is asked for. */
 final class ClientRestorePoints {
-    /** Who needs somebody, then who has no backup, then one at one site; of equals the less reliable, and the critical. */
+    /** Clients that need attention, then those without a backup, then at one site only; ties by reliability and criticality. */
     static final Comparator<HistoryView.Client> WORST_FIRST =
             Comparator.comparing(HistoryView.Client::retired)
                     .thenComparing(c -> c.trouble() == null)
@@ -51,9 +51,9 @@ final class ClientRestorePoints {
 
     /**
      * @param proven whether a job's piece may be shown at both sites
-     * @param forgottenProven the same of all jobs that the record has forgotten
+     * @param forgottenProven the same of all jobs that the cluster state has forgotten
      * @param pieces by the id of their client; empty when a catalog does not answer
-     * @param heard what this node knows of clients beside the record
+     * @param heard what this node knows of clients beside the cluster state
      */
     ClientRestorePoints(
             StateQueries record,

@@ -13,7 +13,7 @@ import java.util.Objects;
 import java.util.UUID;
 import java.util.stream.IntStream;
 
-/** Sums the daily backup outcomes of some clients. Its memory is a letter for each client and day. For one thread. */
+/** Sums the daily backup outcomes of some clients. Uses one character per client and day. Not thread-safe. */
 final class DailyOutcomeTotals {
     private static final int WEEK = 7;
 

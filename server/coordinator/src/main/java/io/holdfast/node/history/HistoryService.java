@@ -41,8 +41,8 @@ import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
 /**
- * Answers from this node's record and the nearest catalog database that answers. Of the last weeks, it reads only the
- * days again that have changed. Thread-safe; blocks.
+ * Serves history queries from the local cluster state and the nearest reachable catalog database. For recent weeks, rereads only
+ * the days that have changed. Thread-safe; blocks.
  */
 public final class HistoryService implements HistoryApi {
     /** How long a catalog is waited for, before the next one is asked. */
@@ -74,7 +74,7 @@ public final class HistoryService implements HistoryApi {
      * @param stores asks the stores of both sites how full they are
      * @param proven whether a job's piece may be shown at both sites, as of now
      * @param forgottenProven the same of all jobs that a record has forgotten
-     * @param heard what this node knows of clients beside the record
+     * @param heard what this node knows of clients beside the cluster state
      * @param isSilent whether no node of another site answers
      */
     HistoryService(

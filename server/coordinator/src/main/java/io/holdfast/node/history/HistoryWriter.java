@@ -33,12 +33,12 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Writes backup outcomes, and daily store usage, to every catalog database of both sites. Runs on the
- * active leader, and keeps nothing that must outlive it: a new one tells all that the record has again, which changes
- * nothing where it is known. A database that is new, or was silent, exchanges the days that differ with the others.
+ * Writes backup outcomes, and daily store usage, to every catalog database of both sites. Runs on the active leader and has no
+ * durable state: a new leader rewrites everything in the cluster state, idempotently. A new or previously unreachable database
+ * exchanges differing days with the others.
  *
- * <p>A round in which the record has changed looks at its jobs once. Any other does nothing, but for one small call to
- * each database and store, and a look at the schedules, every minute. For one thread, and one time of leading.
+ * <p>A round scans the jobs once if the cluster state has changed. Otherwise it only makes one small call to each database and
+ * store and checks the schedules, once a minute. Not thread-safe; one instance per leadership.
  */
 public final class HistoryWriter {
     private static final Logger LOG = LoggerFactory.getLogger(HistoryWriter.class);
@@ -196,7 +196,7 @@ public final class HistoryWriter {
         }
     }
 
-    /** Whoever does not take it is level no more; when nobody is, all is told again. */
+    /** A database that fails the write is out of sync. If none is in sync, everything is written again. */
     private void tell(List<HistoryRun> runs, List<StoreFill> fills) {
         for (Endpoint at : List.copyOf(level.keySet())) {
             try {

@@ -32,8 +32,8 @@ import java.util.stream.IntStream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Searches and counts the jobs in the cluster state. Pure; a search among all clients looks at the time of each job, and further at those
- * that are in time.
+ * Searches and counts the jobs in the cluster state. Pure. A search across all clients checks each job's time first, and examines
+ * only those in range.
  */
 public final class JobQueries {
     private static final long HOUR_MICROS = 3_600_000_000L;

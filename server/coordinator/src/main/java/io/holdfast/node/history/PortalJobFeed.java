@@ -38,9 +38,9 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Feeds portals with the runs in the catalogs' history (ADR 27). Each database numbers the runs as it learns of them, and a cursor
- * has the last number of each database of both sites: so it outlives a leader, an epoch and a site, and misses nothing however
- * long a portal was away. Thread-safe; blocks. One question at a time, so that a portal's thief keeps no catalog from its work.
+ * Feeds portals with the runs in the catalogs' history (ADR 27). Each database numbers runs as it receives them, and a cursor holds
+ * the last number of every database of both sites. So it survives changes of leader, epoch and site, and misses nothing after any
+ * downtime. Thread-safe; blocks. Serves one request at a time, so a compromised portal cannot overload a catalog.
  */
 public final class PortalJobFeed implements FeedApi {
     private static final Duration PATIENCE = Duration.ofSeconds(10);

@@ -25,7 +25,7 @@ public final class AgentReportLimits {
     /** Most bytes or files: sums of some thousand of them are still numbers. */
     static final long MAX_COUNT = 1L << 50;
 
-    /** The record keeps these two with each job. */
+    /** The cluster state keeps these two with each job. */
     private static final int MAX_METHODS_CHARS = 150;
 
     private static final int MAX_VERSION_CHARS = 20;
@@ -38,7 +38,7 @@ public final class AgentReportLimits {
 
     private AgentReportLimits() {}
 
-    /** What an agent answers instead of doing what it was asked: its words, with no advice that could pass for ours, and no epoch that somebody could obey. */
+    /** Wraps an agent's refusal: keeps its message, but drops its advice, which could pass for ours, and its epoch. */
     public static RemoteException refusal(StatusRuntimeException answer) {
         RemoteException said = RpcErrors.of(answer);
         String words = quoted(said.getMessage());

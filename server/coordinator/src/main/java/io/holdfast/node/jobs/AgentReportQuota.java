@@ -11,7 +11,7 @@ import java.util.stream.Collectors;
 /**
  * Limits the space that the reports of one client's agent take in the cluster state. Each report is bounded ({@link AgentReportLimits}),
  * but every node keeps thousands of them in memory, several times over while it writes a snapshot. Once a client has used up its share, a
- * few lines of each further report are kept, until the record has forgotten its older jobs. Pure.
+ * few lines of each further report are kept, until the cluster state has dropped its older jobs. Pure.
  */
 final class AgentReportQuota {
     /** Of all jobs of a client, in characters; those of a usual one have next to none. */

@@ -14,22 +14,22 @@ import java.util.UUID;
  * Decides which of the waiting backups may start now. Pure.
  *
  * <ol>
- *   <li>A backup begins only while each of its lanes has fewer than its limit. One backup in each lane does not count once its client
- *       is <i>overdue</i>: a stolen agent would never end it, or begin again and again.
+ *   <li>A backup begins only while each of its lanes has fewer than its limit. One backup in each lane does not count once its client is
+ *       <i>overdue</i>: a compromised agent would never end it, or begin repeatedly.
  *   <li>Critical clients go first. One that a full lane holds up keeps a place in all its lanes, or others would take those in turn.
- *   <li>Then the owner with the fewest backups under way; of equal ones, the one who was served longest ago.
- *   <li>Then the client whose last turn is the oldest: who had no turn last night has one tonight.
+ *   <li>Then the owner with the fewest backups running; of equal ones, the one who was served longest ago.
+ *   <li>Then the client whose last turn is the oldest: a client skipped last night runs tonight.
  * </ol>
  *
  * <p>Each start costs one pass over those that wait.
  */
 final class BackupAdmission {
     /**
-     * A backup, under way or waiting.
+     * A backup, in progress or waiting.
      *
      * @param turnMicros when the client's last backup began, good or not; 0 for never
      * @param lanes what it takes a place in, such as its network, each with the most backups that its schedule allows there
-     * @param overdue of one under way: whether its client has had its share of the time
+     * @param overdue of one in progress: whether its client has had its share of the time
      */
     record Backup(
             UUID client,

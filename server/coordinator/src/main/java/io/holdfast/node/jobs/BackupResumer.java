@@ -15,9 +15,8 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Opens the successors of the backups that a switchover has stopped. Runs on the active leader, again and
- * again: a successor that cannot be opened yet is tried in the next round. Cost of an idle round: a walk over
- * the jobs of the record.
+ * Resumes the backups that a switchover has stopped, as new jobs. Runs periodically on the active leader; a job that cannot start
+ * yet is retried next round. An idle round costs one scan of the jobs.
  */
 public final class BackupResumer {
     private static final Logger LOG = LoggerFactory.getLogger(BackupResumer.class);

@@ -17,7 +17,7 @@ import java.util.UUID;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Computes when each client's backup is due, for one cluster state and one moment. Pure; for one thread.
+ * Computes when each client's backup is due, for one cluster state and one moment. Pure; not thread-safe.
  *
  * <p>In a window, a critical client's turn comes when it opens. Any other has a fixed moment in the first three quarters, made
  * of its id: the same each night, whoever else is added. The last quarter is for those that limits have held back.
@@ -28,7 +28,7 @@ public final class BackupStartTimes {
     private final Map<String, Optional<Plan>> plans = new HashMap<>();
     private final Map<List<?>, Optional<Instant>> starts = new HashMap<>();
 
-    /** The id from which on the record has all jobs, where it has forgotten some. */
+    /** The id from which on the cluster state has all jobs, where it has forgotten some. */
     private final Optional<UUID> keptFrom;
 
     private @Nullable Long lastActiveMicros;
@@ -86,7 +86,7 @@ public final class BackupStartTimes {
                 client.id().version() == 7 ? Uuid7.epochMillis(client.id()) : 0);
     }
 
-    /** Whether a start has its job. Where the record may have forgotten that, a good backup since then says so. */
+    /** Whether a start has its job. Where the cluster state may have forgotten that, a good backup since then says so. */
     boolean wasStarted(Client client, Instant start) {
         UUID job = JobScheduler.jobId(client.id(), start.toEpochMilli());
         return lookup.state().job(job).isPresent()

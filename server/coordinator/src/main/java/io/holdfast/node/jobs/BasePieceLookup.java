@@ -26,7 +26,7 @@ final class BasePieceLookup {
 
     private BasePieceLookup() {}
 
-    /** The same ticket, with the client's newest pieces from the catalogs where the record has no complete backup of it any more. Blocks. */
+    /** The same ticket, with the client's newest pieces from the catalogs where the cluster state has no complete backup of it any more. Blocks. */
     static TicketBody.Builder into(
             TicketBody.Builder ticket, StateQueries lookup, PeerClients peers, UUID client) {
         ClusterState state = lookup.state();

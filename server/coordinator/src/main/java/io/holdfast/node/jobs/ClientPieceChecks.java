@@ -18,8 +18,8 @@ import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Asks the stores, separately for each client, whether they have its pieces. A pool walks a manifest for that, and a client chooses how
- * long this takes: so its question goes on beside the rounds, one at a time, and a later round has the answer. For one round at a time.
+ * Asks the stores, separately for each client, whether they have its pieces. A pool walks a manifest for this, and the client controls
+ * how long that takes. So each client has at most one asynchronous request, whose result a later round picks up. Rounds must not overlap.
  */
 final class ClientPieceChecks {
     private static final int AT_ONCE = 4;

@@ -10,11 +10,11 @@ import java.time.Duration;
 import java.util.Optional;
 
 /**
- * A client's upload quota for one {@link #PERIOD}, and its usage. All counts that its storage has taken from it, also in
- * backups that failed, and also where the store had it of another client: so the number tells nothing of others. Pure.
+ * A client's upload quota for one {@link #PERIOD}, and its usage. Everything uploaded counts, including failed backups and data
+ * already stored for another client, so the figure leaks nothing about others. Pure.
  *
  * @param sent by its backups that have ended
- * @param sinceMicros from when that is counted: later than the period's beginning where the record has forgotten older jobs
+ * @param sinceMicros from when that is counted: later than the period's beginning where the cluster state has forgotten older jobs
  */
 public record ClientUploadQuota(long limit, long sent, long sinceMicros) {
     private static final Duration PERIOD = Duration.ofDays(30);

@@ -28,8 +28,8 @@ import org.jspecify.annotations.Nullable;
 /**
  * The steps of a group restore for one device: ask for its tag, compare, and on a match write. Thread-safe.
  *
- * <p>The record's tag decides what a device gets. What the device says is only compared with that, or shown to an operator
- * who may record it.
+ * <p>The tag in the cluster state decides what a device gets. The tag that the device reports is only compared with it, or shown to
+ * an operator who may record it.
  */
 final class DeviceRestoreSteps {
     private final GroupRestoreJob job;
@@ -162,7 +162,7 @@ final class DeviceRestoreSteps {
                         mayHaveThem(device) ? DeviceResult.UNKNOWN : DeviceResult.SILENT, why);
     }
 
-    /** Whether an answer was lost: on its way, or with a leader that had not written it into the record. */
+    /** Whether an answer was lost: on its way, or with a leader that had not written it into the cluster state. */
     private boolean mayHaveThem(Device device) {
         return device.result() == DeviceResult.UNKNOWN
                 || (!job.terms().dryRun() && job.course().leaders() > 1);

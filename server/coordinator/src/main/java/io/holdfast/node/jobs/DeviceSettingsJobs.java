@@ -44,8 +44,8 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * The backup and the restore of one device. A device is too small to speak to a storage, so this node carries the three
- * sealed frames of its piece there and back. Blocks; thread-safe.
+ * Backs up and restores one device's settings. Devices are too small to contact a storage service, so this node relays the piece's
+ * three encrypted frames. Blocks; thread-safe.
  */
 public final class DeviceSettingsJobs {
     private static final Logger LOG = LoggerFactory.getLogger(DeviceSettingsJobs.class);

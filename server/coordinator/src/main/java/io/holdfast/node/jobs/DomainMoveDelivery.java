@@ -22,7 +22,7 @@ import java.time.Duration;
 import java.util.Optional;
 import java.util.concurrent.TimeUnit;
 
-/** Brings a client's move to another dedup domain to its agents, and judges their answers. Stateless. */
+/** Delivers a client's dedup domain move to its agents, and checks their responses. Stateless. */
 public final class DomainMoveDelivery {
     private static final Duration ANSWER = Duration.ofSeconds(10);
 

@@ -210,7 +210,7 @@ public final class DrProtectionMarker {
         return job.isProtected() && isShown(job.id());
     }
 
-    /** As {@link #isShown(JobRecord)}, also for one that the record has forgotten since. */
+    /** As {@link #isShown(JobRecord)}, also for one that the cluster state has forgotten since. */
     public boolean isShown(ClusterState state, UUID job) {
         return state.job(job)
                         .map(JobRecord::isProtected)
@@ -226,7 +226,7 @@ public final class DrProtectionMarker {
         return job -> sound && job.isProtected() && marks.isShown(lineage, job.id(), acknowledged);
     }
 
-    /** Whether the pieces of all jobs that the record has forgotten may be shown so. */
+    /** Whether the pieces of all jobs that the cluster state has forgotten may be shown so. */
     public boolean areForgottenShown(ClusterState state) {
         return state.hasFilledDr() && !isOtherSiteHurt.getAsBoolean();
     }
@@ -236,7 +236,7 @@ public final class DrProtectionMarker {
                 && !isOtherSiteHurt.getAsBoolean();
     }
 
-    /** Nothing is shown while a store at DR, or at the other site, has damage that is not mended. */
+    /** Nothing is shown while a store at DR, or at the other site, has damage that is not repaired. */
     public void distrustsWhile(BooleanSupplier otherSiteIsHurt) {
         isOtherSiteHurt = otherSiteIsHurt;
     }

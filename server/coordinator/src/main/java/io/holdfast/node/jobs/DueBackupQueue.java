@@ -25,8 +25,8 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * The backups that are due and have no job yet. They wait here, in the leader's memory, and not as open jobs: a new leader finds
- * them again in the record, and a failover has few jobs to end. For one thread.
+ * The queue of due backups that have not started. It is kept in the leader's memory rather than as open jobs: a new leader rebuilds
+ * it from the cluster state, and a failover has fewer jobs to abort. Not thread-safe.
  */
 final class DueBackupQueue {
     /** Scheduled backups at work at a time. The runner's other slots are left to restores, and to backups that people ask for. */

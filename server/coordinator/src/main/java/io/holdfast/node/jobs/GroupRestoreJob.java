@@ -39,8 +39,8 @@ import java.util.zip.DeflaterOutputStream;
 import java.util.zip.InflaterInputStream;
 
 /**
- * A group restore as the record keeps it: one resource for the job, named by its id, and one for each page of {@value
- * #PAGE} devices, named {@code ID/PAGE}. So a result rewrites a few kilobytes, and a failover carries all of it along. Pure.
+ * A group restore as the cluster state keeps it: one resource for the job, named by its id, and one for each page of {@value #PAGE}
+ * devices, named {@code ID/PAGE}. So a result rewrites a few kilobytes, and a failover carries all of it along. Pure.
  *
  * @param version of the job's resource
  */
@@ -97,7 +97,7 @@ public record GroupRestoreJob(UUID id, long version, Terms terms, Progress cours
      * @param revocations how many named it when the job was prepared. They are counted, so no two clocks need agree
      */
     public record Attester(String subject, String who, long revocations) {
-        /** As the record has it now. */
+        /** As the cluster state has it now. */
         static Attester of(String subject, String who, ClusterState state) {
             return new Attester(
                     subject,
@@ -144,7 +144,7 @@ public record GroupRestoreJob(UUID id, long version, Terms terms, Progress cours
         }
     }
 
-    /** All that the record has, newest first. */
+    /** All that the cluster state has, newest first. */
     public static List<GroupRestoreJob> all(ClusterState state) {
         return state.resources(Resource.Type.GROUP_RESTORE).stream()
                 .flatMap(stored -> of(stored).stream())
@@ -235,7 +235,7 @@ public record GroupRestoreJob(UUID id, long version, Terms terms, Progress cours
                 .map(VersionedResource::resource);
     }
 
-    /** Whether the record has all its pages: a leader may be lost while it writes them. */
+    /** Whether the cluster state has all its pages: a leader may be lost while it writes them. */
     public boolean isWhole(ClusterState state) {
         return storedPages(state).count() == pages();
     }
@@ -276,7 +276,7 @@ public record GroupRestoreJob(UUID id, long version, Terms terms, Progress cours
         }
     }
 
-    /** Takes it out of the record: the pages first, so that none is left without its job. */
+    /** Takes it out of the cluster state: the pages first, so that none is left without its job. */
     public List<StateCommand> removal(ClusterState state) {
         return Stream.concat(storedPages(state).map(Resource::id), Stream.of(id))
                 .<StateCommand>map(

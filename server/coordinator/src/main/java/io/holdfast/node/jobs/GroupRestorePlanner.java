@@ -37,8 +37,8 @@ import java.util.stream.IntStream;
 import java.util.stream.Stream;
 
 /**
- * Checks the plan of a group restore, and makes the entries that write it into the record. The signed order must say what
- * the plan says, so the second person and the audit log are shown what the devices will obey. Pure.
+ * Validates a group restore's plan and builds the log entries that store it. The signed order must match the plan, so that the
+ * approver and the audit log see what the devices will execute. Pure.
  */
 public final class GroupRestorePlanner {
     /** Jobs that have not ended: every node holds their keys in memory. */
@@ -52,7 +52,7 @@ public final class GroupRestorePlanner {
      * The entries, in order.
      *
      * @param rows finds the catalog's row of a piece
-     * @throws ApiException when the plan is malformed, or does not fit the record
+     * @throws ApiException when the plan is malformed, or does not fit the cluster state
      */
     public static List<StateCommand> prepare(
             GroupPlan plan,
@@ -181,7 +181,7 @@ public final class GroupRestorePlanner {
                             + "'",
                     "See: holdfast backups");
         }
-        // A thief of one reference would set all devices of its kind.
+        // One compromised reference device would configure all devices of its kind.
         boolean revoked = lookup.state().revokedSince().test(row.client(), row.backupTimeMicros());
         if (revoked && !plan.chosen()) {
             throw refused(

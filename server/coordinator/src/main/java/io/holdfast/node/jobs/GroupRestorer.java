@@ -48,18 +48,18 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Runs the group restores of the record while this node leads the active site; each leadership has one, and one thread
- * that calls {@link #run} again and again. A pass tries every open device of a job, {@value #AT_ONCE} at a time, and writes
- * their results each second. The next pass follows after a pause that doubles, up to a minute.
+ * Runs the group restores of the cluster state while this node leads the active site; each leadership has one, and one thread that
+ * calls {@link #run} repeatedly. A pass tries every open device of a job, {@value #AT_ONCE} at a time, and writes their results
+ * each second. The next pass follows after a pause that doubles, up to a minute.
  *
- * <p>What a lost leader had not written is simply done again: a device knows the order that it has obeyed. The time for
- * trying again counts from when this leader took the job up, so a disaster uses none of it.
+ * <p>Results that a lost leader had not written are redone; devices recognize an order they have already executed. The retry period
+ * starts when this leader picks up the job, so an outage does not consume it.
  */
 public final class GroupRestorer implements Runnable {
     /** Devices that are called at the same time. */
     static final int AT_ONCE = 256;
 
-    /** Ended jobs that the record keeps, and as many dry runs. */
+    /** Ended jobs that the cluster state keeps, and as many dry runs. */
     static final int KEPT = 10;
 
     private static final Logger LOG = LoggerFactory.getLogger(GroupRestorer.class);
@@ -155,7 +155,7 @@ public final class GroupRestorer implements Runnable {
         }
     }
 
-    /** A planned move waits for a quiet record, and the other site goes on. */
+    /** A switchover waits for a quiet record, and the other site goes on. */
     private boolean mayWork() {
         return site.commands() && site.state().draining().isEmpty();
     }
@@ -277,7 +277,7 @@ public final class GroupRestorer implements Runnable {
         }
     }
 
-    /** How many the record has. A new one ends a pass, and the next round looks at whom it names. */
+    /** How many the cluster state has. A new one ends a pass, and the next round looks at whom it names. */
     private int revocations() {
         return site.state().resources(Resource.Type.REVOCATION).size();
     }
@@ -311,7 +311,7 @@ public final class GroupRestorer implements Runnable {
     }
 
     /**
-     * Gives every device its last result, and takes the keys out of the record.
+     * Gives every device its last result, and takes the keys out of the cluster state.
      *
      * @param untried what is said of a device whose turn never came
      */

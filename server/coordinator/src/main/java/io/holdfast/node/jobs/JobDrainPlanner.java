@@ -35,9 +35,9 @@ import java.util.UUID;
  *     given up</td></tr>
  * </table>
  *
- * <p>A successor reads its source again and sends what the storage lacks: the agent's file cache belongs to an
- * epoch and a store. Its id follows from the job and the epoch, so two leaders of one epoch open the same one;
- * that there is one whatever the epoch, the record says.
+ * <p>A successor reads its source again and sends what the storage lacks: the agent's file cache belongs to an epoch and a store.
+ * Its id follows from the job and the epoch, so two leaders of one epoch open the same one; that there is one whatever the epoch,
+ * the cluster state says.
  */
 public final class JobDrainPlanner {
     private JobDrainPlanner() {}
@@ -75,7 +75,7 @@ public final class JobDrainPlanner {
                 : new Next.GiveUp(open);
     }
 
-    /** What the record says of a job whose agent has stopped it; what follows is added when shown. */
+    /** What the cluster state says of a job whose agent has stopped it; what follows is added when shown. */
     public static String message(JobRecord job, Optional<PendingSwitchover> move) {
         String by =
                 "Checkpointed by "
@@ -122,7 +122,7 @@ public final class JobDrainPlanner {
                                 ". Continues as another job as soon as a site is active at which its client is backed up");
     }
 
-    /** The checkpointed backups that go on now: no move is under way, and their client is here. */
+    /** The checkpointed backups that go on now: no move is in progress, and their client is here. */
     static List<JobRecord> due(ClusterState state) {
         if (!state.isSeeded() || state.draining().isPresent()) {
             return List.of();

@@ -43,8 +43,8 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Writes how a job has ended: checks the agent's report at the storage, writes the catalog's row, then the record, and only
- * then lets the agent forget the job. Blocks, and tries again while this node leads. Thread-safe.
+ * Records a job's outcome: verifies the agent's report at the storage, writes the catalog row, then the cluster state, and only
+ * then lets the agent discard the job. Blocks and retries while this node leads. Thread-safe.
  */
 final class JobFinalizer {
     /** A storage or catalog that is started again is back before, and a long backup is not lost for that. */
@@ -418,7 +418,7 @@ final class JobFinalizer {
     }
 
     /**
-     * A stolen agent would keep it, and use it for a day. A storage that does not hear this ends what is open later.
+     * A compromised agent would keep it, and use it for a day. A storage that does not hear this ends what is open later.
      *
      * @return what the job has sent, as its storage has counted it; empty when that does not say
      */

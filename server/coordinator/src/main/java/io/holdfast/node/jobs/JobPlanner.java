@@ -47,9 +47,8 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Jobs as identifiers, and orders from them. Pure. A job's identifiers say everything that its order
- * needs (piece, include, overwrite stand in the params), so a new leader can send the same order
- * again from what stands in Raft, and attach to the running job.
+ * Builds jobs' identifiers, and agent orders from them. Pure. The identifiers contain everything an order needs (piece, include and
+ * overwrite are params), so a new leader can rebuild the same order from the cluster state and attach to the running job.
  */
 public final class JobPlanner {
 
@@ -177,7 +176,7 @@ public final class JobPlanner {
         return input.params().contains(SNAP);
     }
 
-    /** The backup that has made a row, where the record does not have it. */
+    /** The backup that has made a row, where the cluster state does not have it. */
     public static Job backupOf(CatalogRecord row, ClientResource client, UUID job) {
         List<Identifier.Param> read =
                 row.optional()
@@ -241,7 +240,8 @@ public final class JobPlanner {
             params.add(NUMERIC_OWNERS);
         }
         if (ClientOwnership.haveAsked(job, target.id()) && !folder.equals(row.root())) {
-            // A data owner's copy would bring back, for all users, programs that were mended since.
+            // A data owner's copy would bring back, for all users, programs that were patched
+            // since.
             params.add(UNPRIVILEGED);
         }
         List<String> wanted =
@@ -287,7 +287,7 @@ public final class JobPlanner {
         return new Identifier(location.endpoint(), "READ", params, location.location());
     }
 
-    /** The backup that has made a piece, while the record has it. */
+    /** The backup that has made a piece, while the cluster state has it. */
     public static Optional<JobRecord> makerOf(ClusterState state, UUID piece) {
         // Twice turned over, the bits are what they were.
         return piece.version() == 7 && piece.variant() == 2
@@ -509,7 +509,7 @@ public final class JobPlanner {
                 .build();
     }
 
-    /** What a piece's backup has told of it: whoever restores it holds it to that. */
+    /** The size that a piece's backup reported, which limits its restore. */
     public static Told told(CatalogRecord row) {
         return Told.newBuilder()
                 .setBytes(row.sizeBytes())

@@ -27,12 +27,10 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Tracks the progress, addresses and log lines of the jobs that this node has followed. Progress is in
- * memory; lines also go to {@code FOLDER/JOB.log}, one JSON object a line, and are read back by the next
- * process. An agent tells its whole log to whoever attaches, so what it tells again is recognised and
- * not noted twice. Bounded: {@value #MAX_JOBS} jobs in memory, {@value #MAX_LINES} lines and
- * {@value #MAX_JOB_BYTES} bytes a job, and {@value #MAX_DISK_BYTES} bytes of long logs on disk.
- * Thread-safe.
+ * Tracks the progress, addresses and log lines of the jobs that this node has followed. Progress is in memory; lines also go to
+ * {@code FOLDER/JOB.log}, one JSON object a line, and are read back by the next process. An agent replays its whole log on each
+ * attach, so lines are deduplicated. Bounded: {@value #MAX_JOBS} jobs in memory, {@value #MAX_LINES} lines and
+ * {@value #MAX_JOB_BYTES} bytes a job, and {@value #MAX_DISK_BYTES} bytes of long logs on disk. Thread-safe.
  */
 public final class JobProgressTracker {
     static final int MAX_JOBS = 500;
@@ -41,7 +39,7 @@ public final class JobProgressTracker {
     /** What the lines of one job may take in memory, in bytes. */
     static final int MAX_JOB_BYTES = 4 << 20;
 
-    /** The same of all lines in memory: more than those of one client's running jobs, which would else be read again and again. */
+    /** The same of all lines in memory: more than those of one client's running jobs, which would else be read repeatedly. */
     static final long MAX_BYTES = 24L << 20;
 
     /** Logs that take more leave the memory first. */
@@ -251,7 +249,7 @@ public final class JobProgressTracker {
         return (json.print() + "\n").getBytes(StandardCharsets.UTF_8);
     }
 
-    /** Empties the longest logs while all take too much, so a stolen agent pushes out its own. */
+    /** Empties the longest logs while all take too much, so a compromised agent pushes out its own. */
     private void makeRoom() throws IOException {
         record Log(File file, long bytes, long millis) {}
         List<Log> logs;
@@ -284,7 +282,7 @@ public final class JobProgressTracker {
         return heard;
     }
 
-    /** Their lines are on disk. The long ones go first, so a stolen agent pushes out its own. */
+    /** Their lines are on disk. The long ones go first, so a compromised agent pushes out its own. */
     private void forgetOldest() {
         Iterator<TrackedJob> oldest = jobs.values().iterator();
         for (int left = jobs.size(); bytes > MAX_BYTES && left > 1; left--) {

@@ -42,19 +42,17 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Runs the open jobs of the cluster while this node leads the active site: orders them at the
- * agents, follows them, and writes their outcome into the catalog and into Raft before the agent may
- * forget it. An order is rebuilt from what stands in Raft, so a new leader attaches to jobs that are
- * under way. One virtual thread for each job; at most {@value #MAX_RUNNING} are ordered at a time,
- * and {@value #PART} of one client. A job whose agent does not stop when asked, or says nothing any more, is
- * ended here without it ({@link AgentTimeouts}): no agent holds up the cluster. A job takes its slot only when its agent
- * answers: dead ones cost the others nothing, or ten seconds for each {@value #MAX_CALLED} whose machines are silent, too.
+ * Runs the cluster's open jobs while this node leads the active site: sends orders to agents, follows them, and writes each outcome
+ * to the catalog and to Raft before the agent may discard it. Orders are rebuilt from the cluster state, so a new leader attaches
+ * to running jobs. Each job has a virtual thread; at most {@value #MAX_RUNNING} run at once, and {@value #PART} per client. A job
+ * whose agent ignores a stop request or stops reporting is ended without it ({@link AgentTimeouts}). A job takes a slot only once
+ * its agent responds, so dead agents delay others by at most ten seconds per {@value #MAX_CALLED} unreachable machines.
  */
 public final class JobRunner implements AutoCloseable {
     /** Jobs that are ordered at the same time; the others wait. */
     static final int MAX_RUNNING = 16;
 
-    /** Of these, of one client. */
+    /** The maximum number of running jobs per client. */
     static final int PART = 4;
 
     /** Jobs whose agents are being called, or have answered and wait for a slot: each takes a connection. */
@@ -107,7 +105,7 @@ public final class JobRunner implements AutoCloseable {
                 throws RemoteException, InterruptedException;
     }
 
-    /** Who follows one job. */
+    /** The state of the thread that follows one job. */
     private static final class Follower {
         final AgentTimeouts patience = new AgentTimeouts(System.nanoTime());
 
@@ -145,7 +143,7 @@ public final class JobRunner implements AutoCloseable {
         }
     }
 
-    /** @param alarms told of agents that report what is not so */
+    /** @param alarms receives alarms about false reports from agents */
     public JobRunner(
             ClusterLog log, PeerClients peers, JobProgressTracker journal, SecurityAlarms alarms) {
         this(log, peers, journal, alarms, JobFinalizer.LOST_AFTER, () -> AGENT_LOST_AFTER);
@@ -167,14 +165,14 @@ public final class JobRunner implements AutoCloseable {
         this.settings = new DeviceSettingsJobs(peers, journal, alarms);
     }
 
-    /** This node leads the active site from now on: takes over every open job. */
+    /** Called when this node becomes the active site's leader: takes over every open job. */
     public void start() {
         working = true;
         stuck.clear();
         log.state().openJobs().forEach(job -> follow(job.id()));
     }
 
-    /** This node leads no more: lets go of the jobs without touching them. */
+    /** Called when this node loses leadership: stops following the jobs, without ending them. */
     public void stop() {
         working = false;
         running.values().forEach(Follower::interrupt);
@@ -239,7 +237,7 @@ public final class JobRunner implements AutoCloseable {
         }
     }
 
-    /** Ends the jobs whose agents have used up their time, or are revoked. Called again and again. */
+    /** Ends the jobs whose agents have used up their time, or are revoked. Called repeatedly. */
     void endOverdue() {
         peers.cutRevoked(); // their jobs dial again, and refuse who answers
 
@@ -320,7 +318,7 @@ public final class JobRunner implements AutoCloseable {
         }
     }
 
-    /** An open job that nobody can end would hold up every planned move. */
+    /** An open job that nobody can end would hold up every switchover. */
     private void giveUp(UUID id, RuntimeException why) {
         try {
             Optional<JobRecord> job =
@@ -341,12 +339,12 @@ public final class JobRunner implements AutoCloseable {
         stuck.add(id);
     }
 
-    /** What brings an agent the methods of a job; set before anything begins. */
+    /** Sets the step that pushes a job's methods to its agent. Call before starting. */
     public void preparesWith(Preparation methods) {
         preparation = methods;
     }
 
-    /** Agents are commanded only while this holds: a process that stood still may have lost it. */
+    /** Sets the condition for commanding agents, which a paused process may have lost. */
     public void commandsWhile(BooleanSupplier mayCommand) {
         commands = mayCommand;
     }
@@ -516,7 +514,7 @@ public final class JobRunner implements AutoCloseable {
         }
     }
 
-    /** The agent says that it has obeyed a higher epoch. */
+    /** The agent says that it has accepted a higher epoch. */
     private static final class HigherEpoch extends RuntimeException {
         HigherEpoch(RemoteException.Refused cause) {
             super(cause.getMessage(), cause);
@@ -532,9 +530,9 @@ public final class JobRunner implements AutoCloseable {
     }
 
     /**
-     * What an agent says of a planned move counts when there is one: another job goes on with what that has stopped,
-     * and with that one another, so a stolen agent would have all other jobs out of the record within hours. The first time
-     * it is believed: a leader before may have asked, for a move that was given up. What somebody has cancelled never goes on.
+     * Accepts a CHECKPOINTED outcome only during a switchover. Each one spawns a successor job, so a compromised agent could
+     * otherwise evict all other jobs from the cluster state within hours. The first is always accepted, since an earlier leader may
+     * have requested it for an aborted switchover. A cancelled job is never resumed.
      */
     private Outcome believed(JobRecord job, Outcome said, Follower follower) {
         if (said.getState() != Outcome.State.CHECKPOINTED) {
@@ -555,8 +553,8 @@ public final class JobRunner implements AutoCloseable {
     }
 
     /**
-     * Reads no faster than an agent has something to say: it tells its whole log at once, some 2,000 lines, and then
-     * four times a second how far it is. A long event counts as one for each KiB. Others need the processor, too.
+     * Rate-limits an agent's events to what an honest one sends: a burst of about 2,000 log lines, then progress four times a
+     * second. A long event counts once per KiB.
      */
     private static final class Pace {
         private static final int EVENTS = 2_500;

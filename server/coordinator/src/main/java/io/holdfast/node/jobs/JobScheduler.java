@@ -35,13 +35,13 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Starts the backups and rehearsals that the schedules in the resource DB ask for. Runs on the
- * active leader. A firing's job id follows from its client and its time, so a firing that two leaders
- * see starts one job; likewise a rehearsal's report. While a client's last scheduled backup is open, no other
- * one is started for it. A client whose policy has an RPO is also backed up whenever that needs it ({@link RpoCompliance}). What fell into a time without a leader is made up for
- * by one backup of each client, as soon as somebody leads again; missed rehearsals are not. So is a backup that a failover has ended.
+ * Starts the backups and rehearsals that the schedules in the resource DB ask for. Runs on the active leader. A firing's job id follows from its
+ * client and its time, so a firing that two leaders see starts one job; likewise a rehearsal's report. While a client's last scheduled backup is
+ * open, no other one is started for it. A client whose policy has an RPO is also backed up whenever that needs it ({@link RpoCompliance}). Backups
+ * missed without a leader, or aborted by a failover, are made up with one backup per client; missed rehearsals are not.
  *
- * <p>Whatever is due first waits for its moment in the window ({@link BackupStartTimes}) and for a place ({@link DueBackupQueue}, {@link BackupAdmission}).
+ * <p>Whatever is due first waits for its moment in the window ({@link BackupStartTimes}) and for a free slot ({@link DueBackupQueue},
+ * {@link BackupAdmission}).
  */
 public final class JobScheduler {
     private static final Logger LOG = LoggerFactory.getLogger(JobScheduler.class);
@@ -72,7 +72,7 @@ public final class JobScheduler {
     private Predicate<UUID> isAtWork = _ -> true;
     private Supplier<Set<Endpoint>> silentCatalogs = Set::of;
 
-    /** A scheduler of what the record says, as of now. */
+    /** A scheduler of what the cluster state says, as of now. */
     public JobScheduler(Supplier<ClusterState> record, InstantSource clock) {
         this.record = record;
         this.clock = clock;
@@ -87,7 +87,7 @@ public final class JobScheduler {
         rehearse = rehearser;
     }
 
-    /** What the leader knows beside the record: which jobs have an agent at work, and which catalogs are silent. */
+    /** What the leader knows beside the cluster state: which jobs have an agent at work, and which catalogs are silent. */
     public void heeds(Predicate<UUID> atWork, Supplier<Set<Endpoint>> silent) {
         isAtWork = atWork;
         silentCatalogs = silent;
@@ -171,7 +171,7 @@ public final class JobScheduler {
                         window));
     }
 
-    /** Queues the newest start that nobody made, or else the backup that a failover has taken away. */
+    /** Queues the newest missed start, or else the backup that a failover has lost. */
     private void makeUp(StateQueries lookup, BackupStartTimes turns, Client client) {
         Optional<JobRecord> last = lastScheduled(lookup, client);
         Optional<Instant> window = turns.open(client);

@@ -22,9 +22,9 @@ import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
 /**
- * Detects missing source data by comparing a backup with earlier ones: an unmounted disk looks like an empty folder. Such a piece stands,
- * with a warning, and does not count as its client's newest good one. Whoever means it orders a full backup by hand, which is then the
- * measure. Pure.
+ * Detects missing source data by comparing a backup with earlier ones: an unmounted disk looks like an empty folder. Such a piece
+ * is kept with a warning, but does not count as the client's newest good backup. A manual full backup accepts the change and
+ * becomes the new baseline. Pure.
  *
  * @param source its path on the client, or a named source
  * @param how in which way
@@ -55,7 +55,7 @@ record MissingSourceDetector(String source, Kind how, long before, long now) {
     /** All that {@link #fields} may have. */
     static final List<String> FIELDS = List.of(SOURCE_FILES, MOUNTED, JobRecord.LACKS);
 
-    /** How long the mounted folders may be: it stands in the record for each backup. */
+    /** How long the mounted folders may be: it stands in the cluster state for each backup. */
     private static final int LONGEST_MOUNTED = 4_000;
 
     private static final int MOST_HALF_RESTORED = 5;
@@ -353,9 +353,9 @@ record MissingSourceDetector(String source, Kind how, long before, long now) {
     }
 
     /**
-     * For people.
+     * For display.
      *
-     * @param client as the record has it
+     * @param client as the cluster state has it
      */
     String message(JobRecord job, ClientResource client) {
         String location = Source.place(input(job));

@@ -21,7 +21,7 @@ import java.util.function.BiPredicate;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
-/** The part of planning that concerns named {@link Source}s, such as databases. It knows no method but files. Pure. */
+/** Plans the parts of jobs that concern named {@link Source}s, such as databases. Has no method-specific logic except for files. Pure. */
 final class NamedSourcePlanner {
     /** Each reads what the other has dumped. */
     private static final Set<String> MYSQL = Set.of("mariadb", "mysql");
@@ -128,8 +128,8 @@ final class NamedSourcePlanner {
     }
 
     /**
-     * The databases that a dump may have as neighbours: its own client's, on the server that gets it. The record says which
-     * these are, since a piece may be a thief's. None where another client restores it.
+     * The databases that a dump may have as neighbours: its own client's, on the server that gets it. The cluster state says which
+     * these are, since a piece may be malicious. None where another client restores it.
      */
     static List<String> ownAtTarget(StateQueries lookup, CatalogRecord row, JobRecord restore) {
         Identifier output = restore.job().pairs().getFirst().output();
@@ -234,8 +234,8 @@ final class NamedSourcePlanner {
     }
 
     /**
-     * The newest pieces that have the named sources of a backup: a method may go on where its logs ended there. None from
-     * before a revocation, and none of the other site's machine: a thief's dump would live on in an honest piece.
+     * The newest pieces that have the named sources of a backup: a method may go on where its logs ended there. None from before a
+     * revocation, and none of the other site's machine: a malicious dump would live on in an honest piece.
      */
     static ByteString before(ClusterState state, JobRecord backup) {
         BiPredicate<UUID, Long> revoked = state.revokedSince();

@@ -15,7 +15,7 @@ import java.util.List;
 public final class OutputIdentifierCheck {
     private OutputIdentifierCheck() {}
 
-    /** Refuses an output that is not the planned one, as the record has it or as it is dialled now. */
+    /** Refuses an output that is not the planned one, as the cluster state has it or as it is dialled now. */
     public static void require(StateQueries lookup, Client client, Job planned, Identifier typed) {
         Identifier logical = JobPlanner.location(planned);
         String folder = lookup.device(client).folder();

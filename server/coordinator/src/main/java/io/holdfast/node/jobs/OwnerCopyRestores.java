@@ -18,7 +18,7 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.UUID;
 
-/** The restores that data owners ask for into new folders: what their agents are told beside, and how they are known again. Pure. */
+/** Builds the extra agent parameters for data owners' restores into new folders, and recognizes such jobs. Pure. */
 public final class OwnerCopyRestores {
     private static final String COPY = "copy";
     private static final String PROGRAM = "program";

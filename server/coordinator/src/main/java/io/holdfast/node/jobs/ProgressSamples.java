@@ -4,7 +4,7 @@ import io.holdfast.node.api.JobSearchApi;
 import java.util.ArrayList;
 import java.util.List;
 
-/** A job's counts over time, evenly spread: when there are too many, every second one goes. For one thread. */
+/** Evenly spaced samples of a job's progress. When full, every second sample is dropped. Not thread-safe. */
 final class ProgressSamples {
     static final int MOST = 120;
 

@@ -8,10 +8,9 @@ import java.util.Optional;
 import java.util.UUID;
 
 /**
- * Where the marks stand that say that a piece is DR_PROTECTED: one is shown when the other site has
- * acknowledged its index, and stays so: the piece is there, even when the member that acknowledged it
- * loses its log. What was marked before this node led counts as shown. Thread-safe; it holds marks that
- * are not shown yet, and no others once {@link #settle} was called.
+ * Tracks the log indexes of DR_PROTECTED marks. A mark becomes visible once the other site has acknowledged its index, and stays
+ * visible even if that member loses its log, since the piece is still there. Marks from before this node's leadership are visible.
+ * Thread-safe; after {@link #settle} it holds only pending marks.
  */
 final class ProtectionMarks {
     /** Asked for; it may be in the log already, nobody here knows where. */

@@ -32,7 +32,7 @@ import java.util.stream.Collectors;
  * @param greenMicros the same of the backups that are as safe as the policy asks: with {@code dr-data}, at both sites
  * @param takes how long its backups took lately; zero when none is known
  * @param dueMicros when the next one has to begin
- * @param busy whether one is under way
+ * @param busy whether one is in progress
  */
 public record RpoCompliance(
         Duration target,

@@ -14,10 +14,9 @@ import java.util.Optional;
 import java.util.UUID;
 
 /**
- * Whether a client meets its policy's RTO, by the estimated time to restore its newest good backup. That is known
- * only from restores that were made: the newest one that wrote at least a tenth of the data tells it, in proportion. One onto
- * another client tells nothing: that one's agent says what it has written, and takes as long as it likes.
- * Pure.
+ * Whether a client meets its policy's RTO, by the estimated time to restore its newest good backup. The estimate is scaled from the
+ * newest actual restore that wrote at least a tenth of the data. Restores to another client are ignored, since that client's agent
+ * controls the reported size and duration. Pure.
  *
  * @param target the policy's RTO
  * @param measured what such a restore tells; empty when there was none
@@ -55,7 +54,7 @@ public record RtoCompliance(Duration target, Optional<Measured> measured) {
         return times;
     }
 
-    /** Of each client that has such a restore among the jobs of the record, whatever its policy. */
+    /** Of each client that has such a restore among the jobs of the cluster state, whatever its policy. */
     public static Map<UUID, Measured> measurements(StateQueries lookup) {
         return lookup.state().restores().isEmpty()
                 ? Map.of()

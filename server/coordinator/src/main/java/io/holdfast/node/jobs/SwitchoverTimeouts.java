@@ -8,7 +8,7 @@ import org.jspecify.annotations.Nullable;
  * The time limits for the phases of a switchover.
  *
  * @param drain running jobs are waited for; then they are asked to stop
- * @param barrier the other site may take to draw level
+ * @param barrier the other site may take to catch up
  */
 public record SwitchoverTimeouts(Duration drain, Duration barrier) {
     /** What an operator gets who asks for nothing else. */

@@ -1,10 +1,9 @@
 /**
- * Backups and restores, from the schedule to the proof that DR has them.
+ * Schedules and runs backups and restores, and tracks their replication to DR.
  *
- * <p>{@code JobScheduler} says what is due, {@code JobPlanner} makes the order for an agent, {@code JobRunner} sees
- * it through, and {@code DrProtectionMarker} writes down once the other site has all of it. A planned move ends long jobs
- * at {@code JobDrainPlanner}, and {@code BackupResumer} take them up. All of it works while this node leads the active
- * site.
+ * <p>{@code JobScheduler} finds due jobs, {@code JobPlanner} builds the agent's order, {@code JobRunner} runs it, and
+ * {@code DrProtectionMarker} records when the other site has all the data. A switchover stops long jobs ({@code JobDrainPlanner}),
+ * and {@code BackupResumer} resumes them. All of this runs on the leader of the active site.
  */
 @NullMarked
 package io.holdfast.node.jobs;

@@ -69,9 +69,9 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Brings methods to agents: before each job, when somebody asks, and by itself. One node of each site asks all agents of
- * that site when a statement or their client has changed, and every hour. So a stand-in at DR has its methods before the
- * disaster. Where the record has no statement, no agent is asked. Thread-safe.
+ * Pushes methods to agents: before each job, on request, and automatically. One node per site checks all its site's agents hourly
+ * and when a statement or client changes, so DR stand-ins have their methods before a disaster. Without statements, no agent is
+ * contacted. Thread-safe.
  */
 public final class MethodService implements MethodApi, JobRunner.Preparation, AutoCloseable {
     private static final Logger LOG = LoggerFactory.getLogger(MethodService.class);

@@ -19,9 +19,8 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * This node's copy of the repository's packages. It fetches from other nodes what the record names and it lacks, reads its
- * own copies through once a day, and forgets what nobody has named for a month. A package names itself by its digest, so no
- * node is believed. Thread-safe.
+ * This node's copy of the repository's packages. Fetches missing packages from other nodes, verifies its copies daily, and deletes
+ * those unreferenced for a month. Packages are identified by digest, so no node has to be trusted. Thread-safe.
  */
 final class PackageReplica {
     private static final Logger LOG = LoggerFactory.getLogger(PackageReplica.class);

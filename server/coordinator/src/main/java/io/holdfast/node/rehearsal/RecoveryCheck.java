@@ -21,8 +21,8 @@ import java.nio.file.Files;
 import java.util.Optional;
 
 /**
- * The part of a rehearsal that asks what a bare machine would have of this node: its MBR file, the record's copy in its store,
- * and the catalog that the store gives. No server has the passphrase; whether that opens the keys, {@code holdfast verify-mbr} shows.
+ * The rehearsal step that checks whether a bare machine could recover this node: its MBR file, the state backup in its store, and
+ * the catalog rebuilt from the store. Servers lack the passphrase; {@code holdfast verify-mbr} checks that.
  */
 final class RecoveryCheck {
     private RecoveryCheck() {}
@@ -65,7 +65,7 @@ final class RecoveryCheck {
                 "MBR, the store's cluster state of " + copy.get().written() + ", " + rows);
     }
 
-    /** Tells the run when the store, by this copy of the record, gives less than the catalog has. @return what it gives, for people */
+    /** Tells the run when the store, by this copy of the cluster state, gives less than the catalog has. @return what it gives, for display */
     static String rows(ClusterState copy, Site site, RehearsalSandbox sandbox, RehearsalRun run)
             throws IOException, CatalogException, InterruptedException {
         CatalogRowBuilder rows = new CatalogRowBuilder(copy);

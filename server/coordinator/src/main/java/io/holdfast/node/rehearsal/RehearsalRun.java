@@ -55,9 +55,8 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * One rehearsal in an open {@link RehearsalSandbox}: mode switch, rewriting, first write, sample restores, and
- * what was measured. What goes wrong is a finding, not an exception, but for an interruption. For one
- * thread.
+ * One rehearsal in an open {@link RehearsalSandbox}: mode switch, rewriting, first write, sample restores, and what was measured.
+ * What goes wrong is a finding, not an exception, but for an interruption. Not thread-safe.
  */
 final class RehearsalRun {
     private static final Logger LOG = LoggerFactory.getLogger(RehearsalRun.class);
@@ -327,7 +326,7 @@ final class RehearsalRun {
         }
     }
 
-    /** The catalog rows of pieces that the record shows as protected; one that is not there is named. */
+    /** The catalog rows of pieces that the cluster state shows as protected; one that is not there is named. */
     private List<CatalogRow> restorable(
             RehearsalSandbox sandbox, CatalogDatabase production, List<JobRecord> jobs)
             throws IOException, CatalogException, InterruptedException {
@@ -361,7 +360,7 @@ final class RehearsalRun {
         return production.get(piece).filter(p -> p.forgotten().isPresent()).isPresent();
     }
 
-    /** The newest piece of each client, critical ones first; then the newest of the others. None that a thief may have made. */
+    /** The newest piece of each client, critical ones first; then the newest of the others. None that an attacker may have made. */
     private List<CatalogRow> chosen(StateQueries lookup, List<CatalogRow> rows) {
         BiPredicate<UUID, Long> revoked = lookup.state().revokedSince();
         List<CatalogRow> newest =

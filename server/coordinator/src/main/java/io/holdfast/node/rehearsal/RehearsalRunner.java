@@ -44,9 +44,8 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Rehearsals at this node: opens a {@link RehearsalSandbox} beside production while replication goes on, plays
- * a failover through in it, removes it, whatever happened, and stores the report. One at a time.
- * Before and after, what production decides by on this disk is compared byte for byte.
+ * Runs rehearsals on this node, one at a time: opens a {@link RehearsalSandbox} while replication continues, runs a failover in it,
+ * always removes it, and stores the report. Production's control files are compared byte for byte before and after.
  *
  * <p>A collector must not sweep a store while {@link #isUnderWay}: what samples need is pinned as it
  * is found, and a pin begins where a sweep could already be on its way.

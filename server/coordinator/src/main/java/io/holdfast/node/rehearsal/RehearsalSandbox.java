@@ -41,9 +41,8 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * The place of one rehearsal beside production: what it needs of the node is copied into a folder of
- * its own, or seen read-only, and everything in it speaks with a certificate of role {@code rehearsal}
- * and in the namespace DRILL. Closing it removes all of it.
+ * The isolated environment of one rehearsal. Node data is copied into its own folder or accessed read-only, and all its calls use a
+ * certificate of role {@code rehearsal} and the namespace DRILL. Closing it removes everything.
  *
  * <table>
  * <caption>Production's things and the sandbox's</caption>

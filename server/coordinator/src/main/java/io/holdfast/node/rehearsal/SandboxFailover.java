@@ -36,9 +36,9 @@ import java.util.UUID;
 import java.util.function.BiConsumer;
 
 /**
- * Promotes a site in a {@link RehearsalSandbox}: the same {@link SiteStateMachine} as production's, with this node as
- * the only member of its site and nobody to hear at the other one, as an operator would force it in any
- * profile (P2). Its effects touch the sandbox alone. For one thread.
+ * Promotes a site in a {@link RehearsalSandbox}: the same {@link SiteStateMachine} as production's, with this node as the only
+ * member of its site and nobody to hear at the other one, as an operator would force it in any profile (P2). Its effects touch the
+ * sandbox alone. Not thread-safe.
  */
 final class SandboxFailover {
     private static final String REASON = "rehearsal";

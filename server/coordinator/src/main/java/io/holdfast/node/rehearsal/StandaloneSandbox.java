@@ -21,7 +21,7 @@ import java.util.concurrent.atomic.AtomicReference;
 import java.util.random.RandomGenerator;
 import java.util.stream.Collectors;
 
-/** A sandbox without a node beside it: a promise and a Raft server on this machine's loopback, and a record from elsewhere. */
+/** A sandbox that needs no running node: an epoch promise, a Raft server on loopback, and a supplied cluster state. */
 public final class StandaloneSandbox {
     private static final String HOST = "127.0.0.1";
 

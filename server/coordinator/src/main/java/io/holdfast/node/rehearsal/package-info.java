@@ -1,8 +1,8 @@
 /**
- * A failover that is played in a sandbox at DR while the local site goes on.
+ * DR rehearsals: failover tests in a sandbox at the DR site, while production continues.
  *
- * <p>{@code RehearsalRunner} keeps order among them, {@code RehearsalRun} plays one in a {@code RehearsalSandbox}, and {@code
- * FrameIntegrityCheck} proves that production was not touched.
+ * <p>{@code RehearsalRunner} runs one at a time and checks that production is unchanged. {@code RehearsalRun} performs the steps in
+ * a {@code RehearsalSandbox}, and {@code FrameIntegrityCheck} verifies pieces without keys.
  */
 @NullMarked
 package io.holdfast.node.rehearsal;

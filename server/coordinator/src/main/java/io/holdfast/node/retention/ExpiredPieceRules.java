@@ -4,8 +4,8 @@ import io.holdfast.replication.state.ExpiredPiece;
 import io.holdfast.standard.Site;
 
 /**
- * Decides whether a piece that has expired at a site is still a GC root there: it is until all conditions for deletion hold. Pure; the
- * mark and who explains it ask the same.
+ * Decides whether a piece that has expired at a site is still a GC root there: it is until all conditions for deletion hold. Pure;
+ * shared by the mark phase and its report.
  *
  * @param stays whether it is a root
  * @param kind why, in words that many pieces share

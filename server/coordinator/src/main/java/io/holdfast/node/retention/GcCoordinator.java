@@ -48,8 +48,8 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Drives deletion on the active leader: expiries, then tombstones once the other site has acknowledged, then each store's mark and sweep.
- * What the whole cluster waits for is said here, what one store waits for by that store.
+ * Drives deletion on the active leader: expiries, then tombstones once the other site has acknowledged, then each store's mark and
+ * sweep. Cluster-wide blockers are reported here; each store reports its own.
  */
 public final class GcCoordinator {
     private static final Logger LOG = LoggerFactory.getLogger(GcCoordinator.class);
@@ -511,7 +511,7 @@ public final class GcCoordinator {
         return retention(log.state(), Duration.ZERO);
     }
 
-    /** What retention would decide after some time if this were the record, and nothing else happened. */
+    /** What retention would decide after some time if this were the cluster state, and nothing else happened. */
     public RetentionView retention(ClusterState record, Duration ahead) {
         try {
             return retention.view(

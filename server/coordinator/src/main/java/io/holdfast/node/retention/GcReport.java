@@ -36,7 +36,7 @@ import java.util.Set;
 import java.util.UUID;
 import org.jspecify.annotations.Nullable;
 
-/** Tells people how collection stands, and what it would delete. Changes nothing. Thread-safe. */
+/** Reports the status of garbage collection and what it would delete. Changes nothing. Thread-safe. */
 final class GcReport {
 
     private final ClusterLog log;

@@ -24,9 +24,9 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Backups that a catalog lists while the record says that their job made none: the leader was lost between the row and the
- * job's end. The collector would take such a piece for nobody's, and a row without its piece holds up every new catalog and
- * store. So the record takes it in; its storage had confirmed it before the row was written. Costs a look-up for each row.
+ * Adopts backups that a catalog lists but whose job has no piece in the cluster state, because the leader was lost between the two
+ * writes. Otherwise GC would delete the piece, and its dangling row would block every new catalog and store. This is safe, since
+ * the storage confirmed the piece before the row was written. One lookup per row.
  */
 final class OrphanCatalogRows {
     private static final Logger LOG = LoggerFactory.getLogger(OrphanCatalogRows.class);
@@ -34,8 +34,8 @@ final class OrphanCatalogRows {
     private OrphanCatalogRows() {}
 
     /**
-     * The same for the passive site's rows of revoked clients. Nobody waits for these to arrive, and a row whose job the record has
-     * not got would count as protected in the end. Not before a site that was lost has handed over its own.
+     * The same for the passive site's rows of revoked clients. Nobody waits for these to arrive, and a row whose job the cluster
+     * state has not got would count as protected in the end. Not before a site that was lost has handed over its own.
      */
     static void adoptPassive(ClusterLog log, PeerClients peers) {
         StateQueries lookup = StateQueries.in(log.state());
@@ -61,7 +61,7 @@ final class OrphanCatalogRows {
         }
     }
 
-    /** Writes those into the record that their store still has. */
+    /** Writes those into the cluster state that their store still has. */
     static void adopt(ClusterLog log, PeerClients peers, List<CatalogPiece> listed) {
         StateQueries lookup = StateQueries.in(log.state());
         adopt(log, peers, listed, row -> Optional.of(lookup.physical(row).endpoint()));
@@ -95,7 +95,7 @@ final class OrphanCatalogRows {
         }
     }
 
-    /** Their jobs, as the record should have them. Pure. */
+    /** Their jobs, as the cluster state should have them. Pure. */
     static List<JobRecord> unrecorded(ClusterState state, List<CatalogPiece> listed) {
         AwaitedPieces awaited = new AwaitedPieces(state);
         return listed.stream()

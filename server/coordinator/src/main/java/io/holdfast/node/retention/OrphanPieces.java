@@ -30,8 +30,8 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Whole pieces that a store has, while no catalog lists them and the record has forgotten their jobs. They stay roots, since a
- * catalog can lose rows; so only an operator ends them.
+ * Finds complete pieces in a store that neither a catalog nor a job refers to. They remain GC roots, since a catalog can lose rows;
+ * only an operator can expire them.
  */
 final class OrphanPieces {
     private static final Logger LOG = LoggerFactory.getLogger(OrphanPieces.class);
@@ -110,8 +110,8 @@ final class OrphanPieces {
     }
 
     /**
-     * Those of some pieces that may end now. A frame that a catalog or the record has come to know since is a backup, and is taken
-     * back; while a catalog is silent, all unlisted ones wait. Blocks.
+     * Those of some pieces that may end now. A frame that a catalog or the cluster state has come to know since is a backup, and is
+     * taken back; while a catalog is silent, all unlisted ones wait. Blocks.
      */
     static List<StateCommand.Expiring> stillToEnd(
             ClusterLog log, PeerClients peers, List<StateCommand.Expiring> due) {
@@ -152,9 +152,8 @@ final class OrphanPieces {
     }
 
     /**
-     * Those of them that can be ended, and have not been. What a job that the record knows has left is reported, or goes by itself;
-     * one that it never heard of may still be handed over by a site that was lost.
-     * Pure.
+     * Those of them that can be ended, and have not been. What a job that the cluster state knows has left is reported, or goes by
+     * itself; one that it never heard of may still be handed over by a site that was lost. Pure.
      *
      * @param state read after they were found
      */

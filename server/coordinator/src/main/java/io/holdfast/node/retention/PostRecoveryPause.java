@@ -7,8 +7,8 @@ import java.time.Duration;
 import java.util.Optional;
 
 /**
- * The pause after a recovery from a store. The record's copy may have lacked a hold, a longer retention or an {@code undelete},
- * so nothing ends by itself for as long as second thoughts are given. Pure.
+ * Pauses automatic expiry for the undelete period after a recovery from a store, since the state backup may have missed a hold, a
+ * longer retention or an {@code undelete}. Pure.
  */
 final class PostRecoveryPause {
     private PostRecoveryPause() {}

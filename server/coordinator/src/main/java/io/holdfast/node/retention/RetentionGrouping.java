@@ -18,8 +18,8 @@ import java.util.Set;
 import java.util.UUID;
 
 /**
- * Tells retention how to count each backup: in the zone of its client's schedule, and also for the client's other lists of sources
- * that it holds completely. Otherwise the last backups before a source was added would stay for ever. Not thread-safe.
+ * Groups backups for retention: by the time zone of the client's schedule, and also under the client's other source lists that a
+ * backup fully covers. Otherwise the last backups before a source was added would stay for ever. Not thread-safe.
  */
 final class RetentionGrouping {
     private final StateQueries lookup;

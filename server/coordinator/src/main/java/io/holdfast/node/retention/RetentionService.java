@@ -46,13 +46,13 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Applies retention, expiry by name and legal holds to data pieces; the {@link TombstoneWriter} follows. Runs on the active leader. The
- * order of an end is: Expire in the log; once that is acknowledged by the other site, a tombstone in the active catalog, which the pump
- * carries over; then a mark at each site whose catalog has it. A piece that expires at one site, while the other keeps it (G5), gets no
- * tombstone: the catalogs go on listing it, and the store of that one site lets it go.
+ * Applies retention, manual expiry and legal holds to data pieces; the {@link TombstoneWriter} follows. Runs on the active leader.
+ * The sequence is: Expire in the log; once that is acknowledged by the other site, a tombstone in the active catalog, which is
+ * replicated; then a mark at each site whose catalog has it. A piece that expires at one site, while the other keeps it (G5), gets
+ * no tombstone: the catalogs go on listing it, and the store of that one site deletes it.
  *
- * <p>Second thoughts: what an operator ends, by name or by a change of what a policy keeps, ends after a delay in
- * which it can be taken back. What a lock keeps, nobody ends.
+ * <p>Expiries caused by an operator, manually or by a policy change, take effect after a delay in which they can be undone. Locked
+ * pieces cannot be expired.
  */
 public final class RetentionService {
     private static final Logger LOG = LoggerFactory.getLogger(RetentionService.class);
@@ -114,8 +114,7 @@ public final class RetentionService {
     // ---------------------------------------------------------------- retention
 
     /**
-     * Pieces that displace each other: of the same sources. One that lacks something displaces none that may have it, and
-     * stays beside them.
+     * The retention series of a piece: those with the same sources. An incomplete piece displaces none that may have what it lacks.
      */
     static String series(CatalogRecord record) {
         boolean whole =
@@ -294,7 +293,7 @@ public final class RetentionService {
         return Optional.ofNullable(record.optional().get("job")).flatMap(StateQueries::uuid);
     }
 
-    /** Ends what was to end by now, and was not taken back. A piece that is held meanwhile waits on. */
+    /** Executes the pending expiries and releases that are due. A piece that has since been put on hold keeps waiting. */
     void endDue(long nowMicros) {
         ClusterState state = log.state();
         Map<String, List<StateCommand.Expiring>> pieces = new TreeMap<>();
@@ -526,7 +525,7 @@ public final class RetentionService {
                 ending.id(), Moment.of(ending.dueMicros()), true, ending.who(), ending.reason());
     }
 
-    // ---------------------------------------------------------------- second thoughts
+    // ---------------------------------------------------------------- pending expiries
 
     public List<EndingView> endings() {
         StateQueries lookup = StateQueries.in(log.state());

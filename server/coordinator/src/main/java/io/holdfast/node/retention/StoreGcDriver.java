@@ -6,10 +6,9 @@ import java.util.Optional;
 import java.util.Set;
 
 /**
- * Sends GC orders to one store. What a store lets go because the other site keeps it may be the last copy by the
- * time of the sweep: that site may have lost its disk, or be lost itself, since the marks. So where a store lets
- * go such pieces, its sweep comes directly after a mark on new proof, whose walk takes back what is not proven
- * any more, and only while the proof of that mark still stands. Pure but for the orders.
+ * Sends GC orders to one store. A piece dropped because the other site keeps it may be the last copy by sweep time, if that site
+ * has since lost its data. In that case the sweep directly follows a mark with fresh proof, which revives anything no longer
+ * proven, and runs only while that proof holds. Pure except for the orders.
  */
 final class StoreGcDriver {
     private StoreGcDriver() {}
@@ -42,7 +41,7 @@ final class StoreGcDriver {
 
     /** The store, and what is known around it. */
     interface Orders {
-        /** Asks the record and the stores now; empty when nothing may be ordered. */
+        /** Asks the cluster state and the stores now; empty when nothing may be ordered. */
         Optional<Known> ask() throws InterruptedException;
 
         /** Orders a mark. @return whether it was done */

@@ -21,7 +21,7 @@ import java.util.stream.Stream;
 /**
  * Proof that the stores of one site hold the pieces that it keeps (G5), so that the other site's store may delete them. Pure.
  *
- * @param lookup the record as it was before the stores were asked
+ * @param lookup the cluster state as it was before the stores were asked
  * @param seen their answers about the PIECE frames of {@code asked}
  * @param asked expiries that one site keeps, in the order they were asked for
  */

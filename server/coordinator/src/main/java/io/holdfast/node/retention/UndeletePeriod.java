@@ -12,8 +12,8 @@ import java.util.Optional;
 import java.util.UUID;
 
 /**
- * The period in which {@code undelete} can take back what retention ends. An expiry is final, so retention first announces it as an
- * {@link PendingExpiry}, and decides again when that is due.
+ * The period in which {@code undelete} can cancel an expiry by retention. Expiry is final, so retention first records a
+ * {@link PendingExpiry} and re-evaluates when it is due.
  */
 final class UndeletePeriod {
     private static final String WHO = "retention";

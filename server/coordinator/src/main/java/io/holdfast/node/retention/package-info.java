@@ -1,9 +1,9 @@
 /**
- * How long data is kept, and how it goes.
+ * Retention and the coordination of garbage collection.
  *
- * <p>{@code RetentionService} lets pieces expire by policy or by an operator's word, {@code GcCoordinator} has the stores
- * deleted what no piece needs any more, and {@code SurvivingCopyProof} asks before that whether the other site holds it.
- * See {@code libs/chunk-store/GC.md}.
+ * <p>{@code RetentionService} expires pieces by policy or on request. {@code GcCoordinator} has the stores delete unreferenced
+ * data, after {@code SurvivingCopyProof} has confirmed the copies that the other site must keep. See
+ * {@code libs/chunk-store/GC.md}.
  */
 @NullMarked
 package io.holdfast.node.retention;

@@ -30,7 +30,7 @@ public record AppliedStateListener(
         handedOver(of, state).ifPresent(machine);
     }
 
-    /** The planned move that ends a lineage; empty while it goes on. */
+    /** The switchover that ends a lineage; empty while it goes on. */
     static Optional<SiteEvent.SwitchoverApplied> handedOver(UUID of, ClusterState state) {
         if (state.epochs().isEmpty()) {
             return Optional.empty();

@@ -145,7 +145,7 @@ final class FailoverPreflight {
         };
     }
 
-    /** Past the barrier of a planned move: from there only force takes it back (T8f). */
+    /** Past the barrier of a switchover: from there only force takes it back (T8f). */
     static boolean handsOver(SiteState state) {
         return state.role() == SiteRole.DRAINING
                 && !state.group().stretched()

@@ -37,9 +37,9 @@ import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What a node answers to another: the Raft part as {@link RaftSiteHandler} does it, promises by way of
- * the site machine, and a returned site's jobs only once their bytes and rows have arrived. Those of
- * a revoked client are taken without, and stay unprotected until they have.
+ * Handles calls from other nodes: Raft calls through {@link RaftSiteHandler}, promises through the site state machine, and a
+ * returned site's jobs once their data and rows have arrived. A revoked client's jobs are accepted earlier, and stay unprotected
+ * until then.
  */
 public final class NodeSiteHandler extends RaftSiteHandler {
     /** Of the pieces that have not arrived; each costs a call. */

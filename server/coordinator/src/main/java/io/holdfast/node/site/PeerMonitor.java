@@ -31,8 +31,8 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Tracks the last status that each other node has reported, and when. Asks all of them at once, each round bounded
- * by {@link #TIMEOUT}; what they say is evidence, never authority. Thread-safe.
+ * Tracks the last status that each other node has reported, and when. Polls all in parallel, bounded by {@link #TIMEOUT}. Reports
+ * are hints, never authoritative. Thread-safe.
  */
 public final class PeerMonitor implements SiteDependencies.PeerReports {
     /** A node that does not answer within this is not reachable. */

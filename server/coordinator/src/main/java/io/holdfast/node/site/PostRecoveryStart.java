@@ -20,9 +20,9 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * The first start of a node that was recovered from a store. The recovery leaves the record as that of a closed lineage, and the
- * operator's order to take over; this gives that order to the site machine, as a forced failover, once a majority of the site
- * answers. The order is void, and removed, when the node stands in an epoch above the recovery's promise.
+ * Handles the first start of a node recovered from a store. Recovery leaves the cluster state as a closed lineage, plus the
+ * operator's takeover order. This submits that order as a forced failover once a majority of the site responds. The order is
+ * discarded if the node's epoch exceeds the recovery's promise.
  */
 public final class PostRecoveryStart implements AutoCloseable {
     private static final Logger LOG = LoggerFactory.getLogger(PostRecoveryStart.class);

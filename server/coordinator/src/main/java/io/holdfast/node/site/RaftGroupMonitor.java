@@ -27,9 +27,9 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Reports this node's Raft group to the site state machine: its leader, its state, and whether it spans both sites and the witness (P3).
- * It looks every {@link #ROUND} and tells what has changed, so that no event of Raft can be missed, however early it comes; that this
- * node leads, or leads no more, it hears at once.
+ * Reports this node's Raft group to the site state machine: its leader, its state, and whether it spans both sites and the witness
+ * (P3). Polls every {@link #ROUND} and reports changes, so that even early Raft events are not missed. Changes in this node's own
+ * leadership are reported immediately.
  *
  * <p>While this node leads a stretched group, a second thread asks Raft for its majority every {@link
  * #LEASE_ROUND}, and tells what was answered, counted from the sending.
@@ -58,7 +58,7 @@ public final class RaftGroupMonitor implements RaftListener, AutoCloseable {
     /**
      * @param known what the machine remembers
      * @param machine takes events
-     * @param majorityAt told when that was sent, on {@link System#nanoTime}, which a majority has answered
+     * @param majorityAt notified when that was sent, on {@link System#nanoTime}, which a majority has answered
      */
     public RaftGroupMonitor(
             RaftHost raft,

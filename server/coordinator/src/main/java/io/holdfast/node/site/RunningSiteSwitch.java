@@ -12,7 +12,7 @@ import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
 import org.jspecify.annotations.Nullable;
 
-/** An operator's command that changes the active site, while it is carried out. */
+/** A failover or switchover command in progress. */
 final class RunningSiteSwitch {
     final UUID operation;
     final String reason;

@@ -51,12 +51,12 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Drives {@link SiteStateMachine}: translates the world into its events, takes its decisions one at a
- * time on one thread, and performs their effects in the order it gives. Decides nothing itself.
+ * Drives {@link SiteStateMachine}: converts inputs into events, steps it on a single thread, and executes the effects in order.
+ * Contains no decision logic.
  *
- * <p>Effects that wait for others (promises, draining, barriers, reconciling) run on virtual threads
- * and come back as events. A failed effect is told to whoever waits for the attempt, logged, and
- * shown in {@link #problem()}; the machine's state stands, and its next tick tries again or gives up.
+ * <p>Effects that wait for others (promises, draining, barriers, reconciling) run on virtual threads and come back as events. A
+ * failed effect is reported to the attempt's waiters, logged, and shown in {@link #problem()}; the machine's state is kept, and its
+ * next tick tries again or gives up.
  *
  * <p>Longer than 700 lines because it is one table, of every effect and what performs it, whose order matters.
  */
@@ -80,7 +80,7 @@ public final class SiteController implements AutoCloseable {
     private final LinkedBlockingQueue<SiteEvent> queue = new LinkedBlockingQueue<>();
     private final Map<String, CompletableFuture<Optional<Epoch>>> asked = new ConcurrentHashMap<>();
 
-    /** One after the other: what the record says last must be what the machine decided last. */
+    /** One after the other: what the cluster state says last must be what the machine decided last. */
     private final ExecutorService replications =
             Executors.newSingleThreadExecutor(
                     Thread.ofVirtual().name("site-replication").factory());
@@ -121,7 +121,7 @@ public final class SiteController implements AutoCloseable {
         this.state = SiteState.booting(config);
     }
 
-    /** Begins with what the disk says. */
+    /** Starts from the persisted state. */
     public void start(SiteRoleFile durable) {
         operations.bind(this);
         SiteRole role =
@@ -156,7 +156,7 @@ public final class SiteController implements AutoCloseable {
         return state.role().name();
     }
 
-    /** The tempo of this node: calm only while both sites stand as on a good day. */
+    /** This node's idle backoff, which applies only while both sites are in their normal state. */
     public IdleBackoff tempo() {
         return backoff;
     }
@@ -165,7 +165,7 @@ public final class SiteController implements AutoCloseable {
         return state;
     }
 
-    /** The newest epoch that this node obeys. */
+    /** The newest epoch that this node has accepted. */
     public Epoch epoch() {
         return guard.max();
     }
@@ -191,7 +191,7 @@ public final class SiteController implements AutoCloseable {
         return now.mayCommand() && (!now.group().stretched() || leaseRuns());
     }
 
-    /** How this node stands to the lineage that it leads, as far as Raft knows. */
+    /** This node's leadership status in its lineage, as far as Raft knows. */
     public WriteAckRules.Lead lead() {
         if (mayCommand()) {
             return WriteAckRules.Lead.COMMANDS;
@@ -273,7 +273,7 @@ public final class SiteController implements AutoCloseable {
         queue.add(event);
     }
 
-    /** An agent or a storage says that it obeys a higher epoch: nodes alone are believed. */
+    /** An agent or a storage reports a higher epoch. Only nodes are trusted with this. */
     public void higherEpochSeen(Epoch seen) {
         LOG.warn("An agent or a storage obeys epoch {}; this node knows {}", seen, guard.max());
         post(new SiteEvent.HigherEpochSeen("", seen));
@@ -529,7 +529,7 @@ public final class SiteController implements AutoCloseable {
         boolean done() throws Exception;
     }
 
-    /** Work of a planned move that nobody has promised yet: where it fails, this site goes on. */
+    /** Work of a switchover that nobody has promised yet: where it fails, this site goes on. */
     private void beforeBarrier(String what, Epoch epoch, Step step, SiteEvent done) {
         attempt(
                 what,
@@ -618,7 +618,7 @@ public final class SiteController implements AutoCloseable {
         }
     }
 
-    /** Again and again while it is wanted: every own member has promised, so nobody else goes on. */
+    /** Retries while the handover is wanted: every own member has promised, so no other will proceed. */
     private void handOver(Epoch epoch, EpochChangeKind kind, String coordinator)
             throws InterruptedException {
         while (!closed && attempts(epoch)) {
@@ -634,7 +634,7 @@ public final class SiteController implements AutoCloseable {
         }
     }
 
-    /** One at a time: each tick asks anew, until the record says who goes on. */
+    /** One at a time: each tick asks anew, until the cluster state says who goes on. */
     private void takeBack(Epoch epoch, Epoch parent, String coordinator) {
         if (!takingBack.compareAndSet(false, true)) {
             return;
@@ -659,7 +659,7 @@ public final class SiteController implements AutoCloseable {
         }
     }
 
-    /** Again and again while it is wanted: a takeover that is lost on the way would end it. */
+    /** Retries while the change is wanted, since a lost request would end the takeover. */
     private void changeEpoch(Epoch epoch, Epoch parent, EpochChangeKind kind, String coordinator)
             throws InterruptedException {
         UUID operation = UUID.randomUUID();
@@ -674,7 +674,7 @@ public final class SiteController implements AutoCloseable {
         }
     }
 
-    /** Every tick asks anew: an answer that is lost needs nobody. */
+    /** Each tick asks again, so a lost response needs no handling. */
     private void askWitness(String witness, Set<String> lost, long term, long question) {
         try {
             post(

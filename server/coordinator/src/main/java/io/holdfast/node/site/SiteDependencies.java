@@ -124,7 +124,7 @@ public final class SiteDependencies {
 
         boolean lagBounded();
 
-        /** The agent that does an open job, for people. */
+        /** The agent that does an open job, for display. */
         String agentOf(JobRecord job);
 
         /** Asks the agent of an open job to stop it at a checkpoint. */

@@ -45,8 +45,8 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * The operators' commands that change the active site, and the parts of a change that write into the
- * cluster's record. One command at a time; a repeated one (same operation id) gets the same answer.
+ * Implements the commands that change the active site, including their writes to the cluster state. One command at a time; a
+ * repeated one (same operation id) gets the same answer.
  */
 public final class SiteOperations {
     private static final Logger LOG = LoggerFactory.getLogger(SiteOperations.class);
@@ -90,7 +90,7 @@ public final class SiteOperations {
         this.planned = new SwitchoverDrain(self, log, services, this::current, this::step);
     }
 
-    /** The drain and the barrier of a planned move. */
+    /** The drain and the barrier of a switchover. */
     SwitchoverDrain planned() {
         return planned;
     }
@@ -167,9 +167,8 @@ public final class SiteOperations {
     }
 
     /**
-     * Called now and then. After a restart the other site's nodes confirm that this one is still active; where that
-     * site was given up, nobody is there to do so, and this one goes on by that word: by a failover, in a new
-     * epoch. Never while a node there answers. Why this is right: ADR 0009.
+     * Called periodically. After a restart, the other site normally confirms that this one is still active. If that site was given
+     * up, this one continues on that basis, by a failover into a new epoch; never while a node there responds. See ADR 0009.
      */
     void goOnAlone() {
         SiteState state = controller().state();
@@ -213,9 +212,7 @@ public final class SiteOperations {
                 null);
     }
 
-    /**
-     * @param takesBack whether a planned move that only waits for the other site ends because of it
-     */
+    /** @param takesBack whether a switchover that only waits for the other site ends because of it */
     private synchronized RunningSiteSwitch begin(
             @Nullable UUID wanted,
             String reason,
@@ -282,7 +279,7 @@ public final class SiteOperations {
 
     // ---------------------------------------------------------------- asked meanwhile
 
-    /** How far a command is; empty when it is none of the newest two. Waits for nothing. */
+    /** The progress of one of the two newest commands; otherwise empty. Does not block. */
     Optional<MoveView> move(UUID operation) {
         return known(operation).map(c -> c.soFar(doing(c, controller().state())));
     }

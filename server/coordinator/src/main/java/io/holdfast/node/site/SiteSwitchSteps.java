@@ -566,11 +566,10 @@ public final class SiteSwitchSteps implements SiteDependencies.Steps {
     // ---------------------------------------------------------------- return
 
     /**
-     * Hands over to the leader of the active site what only this member had: the report of what had
-     * diverged, first as a notice; then the jobs completed here and not known to be protected; then the
-     * report again, as complete. Chunks are shipped by the storage, rows by the catalog pump; the leader
-     * takes a job once both have arrived, and until then this throws. Repeating it is harmless, and the
-     * files of what was handed over stay.
+     * Hands over to the leader of the active site what only this member had: the report of what had diverged, first as a notice;
+     * then the jobs completed here and not known to be protected; then the report again, as complete. Chunks are shipped by the
+     * storage, rows by the catalog replicator; the leader takes a job once both have arrived, and until then this throws. Repeating
+     * it is harmless, and the files of what was handed over stay.
      */
     @Override
     public void reconcile(Epoch epoch, List<PeerMonitor.PeerStatus> peers) throws IOException {

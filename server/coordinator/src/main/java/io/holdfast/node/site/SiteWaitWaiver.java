@@ -6,7 +6,7 @@ import io.holdfast.replication.state.StateCommand;
 import io.holdfast.standard.Site;
 import java.util.Optional;
 
-/** Who has declared that the other site need not be waited for, and why that still holds. */
+/** A declaration that the other site need not be awaited: who made it, and why it still applies. */
 record SiteWaitWaiver(String who, String why) {
     /** Declared lost, added and empty still, or lost to a failover and never level since: what was done here stands nowhere else. */
     static Optional<SiteWaitWaiver> of(ClusterState state, Site own) {

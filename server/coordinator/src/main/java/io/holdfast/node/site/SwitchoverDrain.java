@@ -116,7 +116,7 @@ public final class SwitchoverDrain {
         }
     }
 
-    /** Whether the record waits for this move: else a job may begin at any time. */
+    /** Whether the cluster state waits for this move: else a job may begin at any time. */
     private boolean stands(Epoch next) {
         return log.state().draining().filter(d -> d.target() == next.site()).isPresent();
     }
@@ -210,8 +210,8 @@ public final class SwitchoverDrain {
     }
 
     /**
-     * Whether a planned move that the record still waits for was left behind: who had prepared it would
-     * have ended it by now. Until it is taken back no job is opened.
+     * Whether a switchover that the cluster state still waits for was left behind: who had prepared it would have ended it by now.
+     * Until it is taken back no job is opened.
      */
     public static boolean isLeftBehind(PendingSwitchover drain, Instant now) {
         Instant since = Instant.EPOCH.plus(drain.sinceMicros(), ChronoUnit.MICROS);
@@ -222,7 +222,7 @@ public final class SwitchoverDrain {
         return now.isAfter(since.plus(limit));
     }
 
-    /** What a planned move waits for, if for any piece, and what ends that: sentences to follow another one. */
+    /** What a switchover waits for, if for any piece, and what ends that: sentences to follow another one. */
     static String waitsFor(ClusterState state) {
         List<JobRecord> awaited = state.awaitedPieces();
         if (!awaited.isEmpty()) {

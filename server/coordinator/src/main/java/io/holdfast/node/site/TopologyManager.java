@@ -201,7 +201,7 @@ public final class TopologyManager {
     }
 
     /**
-     * Removes a site, and returns when no node lists it any more. Harmless when repeated.
+     * Removes a site, and returns when no node lists it any more. Idempotent.
      *
      * @throws ApiException UNKNOWN when it leaves, and is not gone yet
      */

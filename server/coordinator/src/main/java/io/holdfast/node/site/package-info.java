@@ -1,9 +1,9 @@
 /**
- * Which site is active, and how that changes.
+ * Tracks and changes the active site.
  *
- * <p>{@code SiteController} drives the pure machine of {@code mode-switch} and performs its effects through
- * {@code SiteDependencies}. {@code SiteOperations} does what an operator orders: failover, switchover, failback. {@code
- * PeerMonitor} and {@code RaftGroupMonitor} know what the other nodes say.
+ * <p>{@code SiteController} drives the state machine of {@code mode-switch} and executes its effects through
+ * {@code SiteDependencies}. {@code SiteOperations} implements failover, switchover and failback. {@code PeerMonitor} and
+ * {@code RaftGroupMonitor} track the other nodes.
  */
 @NullMarked
 package io.holdfast.node.site;

@@ -88,7 +88,7 @@ public final class ClientOwnership {
                 .toList();
     }
 
-    /** The record for the current caller: a data owner's lists that person's clients alone. */
+    /** The cluster state for the current caller: a data owner's lists that person's clients alone. */
     public static StateQueries seen(ClusterState state) {
         StateQueries all = StateQueries.in(state);
         return Caller.current()

@@ -24,9 +24,8 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * The way to write into the cluster's record and to read from it, in the lineage that this node
- * belongs to now. Blocking; thread-safe. A refusal of the state machine is an {@link ApiException} of
- * kind REFUSED or STALE_EPOCH, a lost answer one of kind UNKNOWN: those two never mix.
+ * Reads and writes the cluster state through Raft, in this node's current lineage. Blocking; thread-safe. A refusal of the state
+ * machine is an {@link ApiException} of kind REFUSED or STALE_EPOCH, a lost answer one of kind UNKNOWN: those two never mix.
  */
 public final class ClusterLog implements ClusterStateStore {
     private static final Logger LOG = LoggerFactory.getLogger(ClusterLog.class);
@@ -143,7 +142,7 @@ public final class ClusterLog implements ClusterStateStore {
         return UUID.nameUUIDFromBytes(entry.toBytes().toByteArray());
     }
 
-    /** Writes a note, and says whether the operation that it is about was new to the record. */
+    /** Writes a note, and says whether the operation that it is about was new to the cluster state. */
     public boolean isFirst(StateCommand.AuditNote note, UUID operation) {
         long before = appliedIndex();
         byte[] name = ("first/" + operation).getBytes(StandardCharsets.UTF_8);
@@ -241,10 +240,7 @@ public final class ClusterLog implements ClusterStateStore {
                 kind, refused.message(), refused.next(), refused.epoch().toString(), null, null);
     }
 
-    /**
-     * Writes an idempotent command, again and again, until it is done, it is refused (logged), or
-     * this node leads no more.
-     */
+    /** Writes an idempotent command, repeatedly, until it is done, it is refused (logged), or this node leads no more. */
     public void submitWhileLeading(StateCommand command, UUID operation)
             throws InterruptedException {
         while (true) {
@@ -314,8 +310,8 @@ public final class ClusterLog implements ClusterStateStore {
     }
 
     /**
-     * A storage or a catalog has refused something. When it has obeyed a higher epoch, this node must not
-     * act any more; one that cannot be is an alarm. Agents are not believed: never pass on what they say.
+     * A storage or a catalog has refused something. When it has accepted a higher epoch, this node must not act any more; one that
+     * cannot be is an alarm. Agents are not believed: never pass on what they say.
      *
      * @param who refused, for the alarm
      */

@@ -9,10 +9,9 @@ import java.util.concurrent.locks.ReentrantLock;
 import java.util.function.LongSupplier;
 
 /**
- * Slows the polling loops of a node while it is idle. A node is <em>calm</em> when nothing has stirred it for a while; its loops
- * then rest long, and all wake at once when something does. Whatever could bring work stirs: an entry of the log, a
- * change of leader, a request, and, again and again, any state of the cluster that is not the one of a good day.
- * Thread-safe.
+ * Slows the polling loops of a node while it is idle. A node is <em>calm</em> after a period without activity; its loops then sleep
+ * longer, and all wake on the next activity. Anything that could create work counts: a log entry, a leader change, a request, and,
+ * continuously, any abnormal cluster condition. Thread-safe.
  */
 public final class IdleBackoff implements RaftListener {
     /** How long after it was stirred last a node becomes calm. */

@@ -140,7 +140,7 @@ public final class MbrFile implements AutoCloseable {
         return current;
     }
 
-    /** Who is told of the record that is on disk: now, and after each change. */
+    /** Sets the listener for the MBR on disk, which is called now and after each change. */
     public synchronized void whenWritten(Consumer<Mbr> told) {
         onDisk = told;
         told.accept(written);
@@ -150,7 +150,7 @@ public final class MbrFile implements AutoCloseable {
      * Takes a changed record over; its file follows, now or when it can be written again. An older one is passed over:
      * a log is applied again from its beginning, and the sites of that time must not come back.
      *
-     * @param promise the highest epoch that this node has obeyed; see {@link TopologyChanges#hasLost}
+     * @param promise the highest epoch that this node has accepted; see {@link TopologyChanges#hasLost}
      */
     public synchronized void update(Mbr next, Epoch promise) {
         if (next.isOlderThan(current)

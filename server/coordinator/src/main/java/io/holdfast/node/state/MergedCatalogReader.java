@@ -24,9 +24,9 @@ import java.util.UUID;
 import java.util.stream.Stream;
 
 /**
- * Reads the catalogs of a site as one, for people and restores. For a catalog that is silent, the other site's one answers,
- * and the record adds the newest backups, which may not have arrived there. Nothing may be deleted on such an answer: it can lack
- * rows and tombstones. Thread-safe; blocks.
+ * Reads all catalogs of a site as one, for listings and restores. An unreachable catalog is replaced by the other site's, plus the
+ * newest backups from the cluster state. Such a result may lack rows and tombstones, so it must never drive deletion. Thread-safe;
+ * blocks.
  */
 public final class MergedCatalogReader {
     /** The other site may be lost, too. */
@@ -74,7 +74,7 @@ public final class MergedCatalogReader {
         return new Rows(newest(rows, most), silent);
     }
 
-    /** The row of a piece that has not expired, from the record or the other site: for when its catalog is silent. */
+    /** The row of a piece that has not expired, from the cluster state or the other site: for when its catalog is silent. */
     Optional<CatalogRow> standIn(UUID piece) {
         if (lookup.state().expiry(piece).filter(ExpiredPiece::isEverywhere).isPresent()) {
             return Optional.empty();
@@ -99,7 +99,7 @@ public final class MergedCatalogReader {
      * Whether a catalog is still needed, whatever its clients name now: for a backup that will end in it, for a piece that has not
      * expired, or for one whose room is not free yet. A store frees nothing without the tombstone in the piece's own catalog.
      *
-     * @throws ApiException when nobody can tell: it is silent at both sites, and the record has forgotten jobs
+     * @throws ApiException when nobody can tell: it is silent at both sites, and the cluster state has forgotten jobs
      */
     public boolean isNeeded(CatalogResource catalog) {
         ClusterState state = lookup.state();

@@ -49,9 +49,9 @@ import java.util.concurrent.TimeUnit;
 import java.util.function.Supplier;
 
 /**
- * This node's RPC clients for agents, storages and catalogs. Whoever answers must have the certificate of the
- * client, or of the node that the MBR has at that host: an address proves nothing. Every call carries the
- * epoch that this node obeys at that moment. Thread-safe.
+ * This node's RPC clients for agents, storages and catalogs. Whoever answers must have the certificate of the client, or of the
+ * node that the MBR has at that host: an address proves nothing. Every call carries the epoch that this node has accepted at that
+ * moment. Thread-safe.
  */
 public final class PeerClients implements AutoCloseable {
     /** Agents tell of one thing at a time; whoever owns one must not fill this process' memory. */
@@ -68,7 +68,7 @@ public final class PeerClients implements AutoCloseable {
     private final InstantSource clock;
     private volatile Supplier<ClusterState> record = ClusterState::empty;
 
-    /** @param alarms told when somebody else answers than was meant */
+    /** @param alarms notified when somebody else answers than was meant */
     public PeerClients(
             TlsMaterial tls,
             Supplier<Epoch> epoch,
@@ -83,7 +83,7 @@ public final class PeerClients implements AutoCloseable {
         this.channels = new ChannelCache(tls, alarms);
     }
 
-    /** Says where the maps of pools stand. */
+    /** Sets the source of the pool maps. */
     public void follows(Supplier<ClusterState> state) {
         record = state;
     }
@@ -145,8 +145,8 @@ public final class PeerClients implements AutoCloseable {
     }
 
     /**
-     * The key of the client's agent that is not meant at an address. Both have one name, and a thief of one could pass its orders
-     * on to the other: a restore of his files would then be made on a machine that is not his.
+     * The key of the client's other agent, which must not answer at this address. Both have the same name, so a compromised one
+     * could relay its orders and have its files restored on the other machine.
      */
     private Optional<PublicKey> twin(Endpoint endpoint, UUID client) {
         ClusterState state = record.get();
@@ -213,7 +213,7 @@ public final class PeerClients implements AutoCloseable {
         return new CatalogClient(channel(endpoint, PeerIdentity.NODE), this::context);
     }
 
-    /** The same for who waits only so long for each answer. */
+    /** The same, with a deadline for each call. */
     public CatalogClient catalog(Endpoint endpoint, Duration deadline) {
         return new CatalogClient(channel(endpoint, PeerIdentity.NODE), this::context, deadline);
     }

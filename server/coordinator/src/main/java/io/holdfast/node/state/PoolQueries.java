@@ -76,7 +76,7 @@ public final class PoolQueries {
     }
 
     /**
-     * The pools as a device wishes them, one for each site of which it names a node. Nothing is placed yet.
+     * The pools as a device configures them, one for each site of which it names a node. Nothing is placed yet.
      *
      * @return the members by the pool's address
      * @throws ApiException REFUSED for what cannot be
@@ -142,7 +142,7 @@ public final class PoolQueries {
         return wished;
     }
 
-    /** Refuses a device whose wish cannot be, or contradicts another one's. */
+    /** Refuses a device whose pool configuration is impossible, or conflicts with another device's. */
     public static void requirePossible(StateQueries lookup, DeviceResource device) {
         Map<Endpoint, List<PoolMap.Member>> wished = wished(lookup, device);
         for (DeviceResource other : lookup.devices()) {

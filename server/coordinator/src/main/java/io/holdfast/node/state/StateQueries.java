@@ -87,7 +87,7 @@ public final class StateQueries {
         return new StateQueries(state, null);
     }
 
-    /** The same record, in which {@link #clients} lists these alone: what is worked out for each client costs no more than they do. */
+    /** Returns a view whose {@link #clients} lists only these, so that per-client computations cover no others. */
     public StateQueries only(List<UUID> clients) {
         return new StateQueries(state, clients);
     }

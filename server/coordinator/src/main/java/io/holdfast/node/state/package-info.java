@@ -1,9 +1,9 @@
 /**
- * The record that all nodes share, as one node reads and writes it.
+ * A node's access to the replicated cluster state.
  *
- * <p>{@link io.holdfast.node.state.ClusterStateStore} is the port, {@code ClusterLog} does it over Raft. {@code
- * StateQueries} answers questions to one state of the record: which client, which policy, which address now.
- * {@code PeerClients} has the connections to the agents, storages and catalogs that the record names.
+ * <p>{@link io.holdfast.node.state.ClusterStateStore} is the interface, and {@code ClusterLog} its Raft implementation.
+ * {@code StateQueries} looks up clients, policies and current addresses in one state. {@code PeerClients} holds the connections to
+ * agents, storage services and catalogs.
  */
 @NullMarked
 package io.holdfast.node.state;

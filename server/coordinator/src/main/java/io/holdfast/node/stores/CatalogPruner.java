@@ -16,15 +16,12 @@ import java.util.Set;
 import java.util.UUID;
 import java.util.function.Supplier;
 
-/**
- * Deletes from the catalogs what nobody needs any more: pieces whose end is over, and outbox entries that the other
- * site's databases have applied. Of one thread.
- */
+/** Prunes the catalogs of fully deleted pieces, and of outbox entries that the other site has applied. Not thread-safe. */
 final class CatalogPruner {
     private final Supplier<ClusterState> record;
     private final PeerClients peers;
 
-    /** Forgotten pieces that had no expiry in the record any more when they were looked at last. */
+    /** Forgotten pieces that had no expiry in the cluster state any more when they were looked at last. */
     private Set<UUID> over = Set.of();
 
     CatalogPruner(Supplier<ClusterState> record, PeerClients peers) {
@@ -36,9 +33,9 @@ final class CatalogPruner {
     private record Seen(CatalogClient client, CatalogStatus status) {}
 
     /**
-     * One sweep of all databases of both sites. Each is asked first what is forgotten, and the record after, so that an
-     * expiry which is under way is seen; and a piece goes only when the sweep before had found the same, because a leader
-     * that was replaced just now does not know the newest expiries.
+     * One sweep of all databases of both sites. Each is asked first what is forgotten, and the cluster state after, so that an
+     * expiry which is in progress is seen; and a piece goes only when the sweep before had found the same, because a leader that
+     * was replaced just now does not know the newest expiries.
      */
     void run(StateQueries lookup) throws RemoteException {
         List<Seen> local = seen(lookup, Site.LOCAL);

@@ -38,15 +38,14 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Carries outbox entries between the catalogs of the two sites, in both directions: the active
- * site's rows to the other one, and what a returned site recorded before it was fenced to the active
- * one. The receiver applies each entry exactly once, and not before the piece is durable at its own
- * site. One that cannot be applied when later ones can is set aside there, and offered again every {@link
- * #RETRY}. Runs on the active leader; cost of an idle round: one status call for each catalog and site.
+ * Replicates outbox entries between the catalogs of the two sites, in both directions: the active site's rows to the other one, and
+ * what a returned site recorded before it was fenced to the active one. The receiver applies each entry exactly once, and not
+ * before the piece is durable at its own site. One that cannot be applied when later ones can is set aside there, and offered again
+ * every {@link #RETRY}. Runs on the active leader; cost of an idle round: one status call for each catalog and site.
  *
- * <p>A database that is new gets what the other site's one lists, before it follows that outbox; where no other
- * site answers, what the record still knows. Where several local catalogs are one at DR, each gets its own
- * clients' rows. Every {@link #SWEEP}, {@link CatalogPruner} deletes what nobody needs any more.
+ * <p>A database that is new gets what the other site's one lists, before it follows that outbox; where no other site answers, what
+ * the cluster state still knows. Where several local catalogs are one at DR, each gets its own clients' rows. Every {@link #SWEEP},
+ * {@link CatalogPruner} deletes what nobody needs any more.
  */
 public final class CatalogReplicator {
     private static final Logger LOG = LoggerFactory.getLogger(CatalogReplicator.class);
@@ -361,7 +360,7 @@ public final class CatalogReplicator {
         return waiting == 0;
     }
 
-    /** A new database gets the rows that the record knows, and the rest from the other site. */
+    /** A new database gets the rows that the cluster state knows, and the rest from the other site. */
     private void remember(StateQueries lookup, End here) {
         Set<String> own =
                 lookup.catalogs().stream()

@@ -23,12 +23,12 @@ import java.util.TreeMap;
 import java.util.UUID;
 
 /**
- * Makes catalog rows of the PIECE frames of a store, one after the other. Where the record knows a piece's job, its
- * word counts; else the frame's. Reads and writes nothing; keeps an id of each piece. For one thread.
+ * Builds catalog rows from a store's PIECE frames, one at a time. The job's entry in the cluster state takes precedence over the
+ * frame. No I/O; keeps one id per piece. Not thread-safe.
  *
- * <p>A frame does not say whether its backup lacked a source, and one that did must not displace the last good one.
- * So it counts as lacking when it is newer than its client's newest good backup and the record has let its job go;
- * and, when the record never heard of its job, when it has less than half the files or bytes of the good one before.
+ * <p>A frame does not record whether a source was missing, and an incomplete backup must not displace the last good one. So a
+ * backup counts as incomplete if it is newer than the client's newest good one and its job was dropped from the cluster state; or
+ * if its job was never known and it has less than half the files or bytes of the previous good one.
  */
 public final class CatalogRowBuilder {
     private static final String FILES = "files";
@@ -41,13 +41,13 @@ public final class CatalogRowBuilder {
 
     /** What a PIECE frame is. */
     public enum Kind {
-        /** A backup that the record knows, or knew. */
+        /** A backup that the cluster state knows, or knew. */
         RECORDED,
-        /** A backup whose job the record has as running. */
+        /** A backup whose job the cluster state has as running. */
         RUNNING,
-        /** A backup of whose job the record never heard: it is newer. */
+        /** A backup of whose job the cluster state never heard: it is newer. */
         UNKNOWN,
-        /** A further whole piece of a job, of which the record does not say which one it has reported. The first has the row. */
+        /** A further whole piece of a job, of which the cluster state does not say which one it has reported. The first has the row. */
         TWIN,
         /** No backup: a part, or what a job left and did not report. */
         LEFT_BEHIND
@@ -107,7 +107,7 @@ public final class CatalogRowBuilder {
                 : Kind.LEFT_BEHIND;
     }
 
-    /** The rows that the record has of pieces whose frames did not come. */
+    /** The rows that the cluster state has of pieces whose frames did not come. */
     public List<CatalogRow> absent() {
         Set<UUID> lost = state.lostPieces();
         return state.jobs().stream()
@@ -124,7 +124,7 @@ public final class CatalogRowBuilder {
                 .toList();
     }
 
-    /** The job of a listed piece, as the record should have it: complete, and not protected. Empty without its id or its client. */
+    /** The job of a listed piece, as the cluster state should have it: complete, and not protected. Empty without its id or its client. */
     public static Optional<JobRecord> jobOf(ClusterState state, CatalogRow listed, String message) {
         CatalogRecord row = listed.record();
         Optional<UUID> id = StateQueries.uuid(row.optional().getOrDefault("job", ""));

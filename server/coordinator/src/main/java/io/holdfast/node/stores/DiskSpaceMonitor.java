@@ -19,8 +19,8 @@ import java.util.Map;
 import java.util.Optional;
 
 /**
- * Monitors how full the disks below a node's folders are, and forecasts when they will be full. It remembers one look of each hour of a
- * week, until the process ends. Thread-safe.
+ * Monitors how full the disks below a node's folders are, and forecasts when they will be full. Keeps hourly samples for a week, in
+ * memory. Thread-safe.
  */
 public final class DiskSpaceMonitor {
     private static final Duration EVERY = Duration.ofHours(1);
@@ -29,7 +29,7 @@ public final class DiskSpaceMonitor {
     /** A night's backups say nothing of the next days; a whole day does. */
     private static final Duration ENOUGH = Duration.ofDays(1);
 
-    /** Every other node asks again and again. */
+    /** Every other node asks repeatedly. */
     private static final Duration FRESH = Duration.ofSeconds(2);
 
     private final Map<Path, Deque<Sample>> folders = new LinkedHashMap<>();

@@ -17,7 +17,7 @@ public final class OutageTracker {
         this.type = type;
     }
 
-    /** Notes who was silent in a round that asked all. The others have answered, or are not in use any more. */
+    /** Records the endpoints that did not respond in a full round. The others have answered, or are not in use any more. */
     public synchronized void round(Map<Endpoint, Site> silent, long nowMicros) {
         Map<Endpoint, Long> since = new HashMap<>();
         known.forEach(f -> since.put(f.endpoint(), Math.min(f.sinceMicros(), nowMicros)));
@@ -32,7 +32,7 @@ public final class OutageTracker {
                         .toList();
     }
 
-    /** Who was silent in the newest round. */
+    /** The endpoints that did not respond in the latest round. */
     public List<Fact.Unanswered> facts() {
         return known;
     }

@@ -38,7 +38,7 @@ final class PieceStatusLookup {
         this.rows = rows;
     }
 
-    /** Of a job that the record knows, only the piece that it has reported stays wanted. */
+    /** Of a job that the cluster state knows, only the piece that it has reported stays wanted. */
     PieceStatus on(ClusterState state, PieceHeader piece) {
         if (state.job(piece.job()).isPresent()) {
             return PieceStatus.VOUCHED;

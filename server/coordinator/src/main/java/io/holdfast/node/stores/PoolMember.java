@@ -52,7 +52,7 @@ import java.util.function.IntSupplier;
 import java.util.function.Supplier;
 import java.util.stream.Collectors;
 
-/** This node's storage as a member of a pool, whenever the record makes it one. Until then it dials nobody. Thread-safe. */
+/** Runs this node's storage as a pool member once the cluster state assigns it. Opens no connections before that. Thread-safe. */
 public final class PoolMember implements PoolAssignment, PoolStateView, AutoCloseable {
     private static final Duration BUSY = Duration.ofSeconds(1);
     private static final Duration CALM = Duration.ofSeconds(10);
@@ -146,7 +146,7 @@ public final class PoolMember implements PoolAssignment, PoolStateView, AutoClos
         budgets = client -> storage.budgets().of(client.toString());
     }
 
-    /** Begins to level, if the record has a pool for it by now; has a grid while that changes. */
+    /** Begins to level, if the cluster state has a pool for it by now; has a grid while that changes. */
     public void follow(IdleBackoff backoff) {
         rebalancer.follow(() -> backoff.isCalm() ? CALM : BUSY);
         grid.follow(pool());

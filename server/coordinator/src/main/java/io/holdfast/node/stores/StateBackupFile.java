@@ -44,9 +44,9 @@ import javax.crypto.spec.SecretKeySpec;
  *
  * @param node that wrote it
  * @param written when, by that node's clock; whole milliseconds
- * @param promise the highest epoch that the node obeyed then
+ * @param promise the highest epoch that the node accepted then
  * @param settings the sections of its {@code node.yml} that hold on any machine
- * @param tail the record
+ * @param tail the cluster state
  */
 public record StateBackupFile(
         String node, Instant written, Epoch promise, String settings, LogTail tail) {
@@ -138,7 +138,7 @@ public record StateBackupFile(
     /**
      * The newest copy in a store's folder that can be read; empty when there is none.
      *
-     * @param unread told of each file that cannot be, in a sentence
+     * @param unread notified of each file that cannot be, in a sentence
      */
     public static Optional<StateBackupFile> read(
             Path store, PrivateKey clusterKey, Consumer<String> unread) {

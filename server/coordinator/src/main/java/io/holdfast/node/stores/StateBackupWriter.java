@@ -30,9 +30,9 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Keeps the {@link StateBackupFile} in this node's store up to date with the cluster state. It writes the whole after a change, and
- * then pauses for a second, or for a second a megabyte: so far a copy may be behind, and so much it costs the disk at most.
- * While nothing changes it does nothing. Thread-safe.
+ * Keeps the {@link StateBackupFile} in this node's store up to date with the cluster state. After a change it writes a full copy,
+ * then pauses for one second, or one second per megabyte; this bounds both staleness and disk load. Idle while nothing changes.
+ * Thread-safe.
  */
 public final class StateBackupWriter implements RaftListener, AutoCloseable {
     private static final Logger LOG = LoggerFactory.getLogger(StateBackupWriter.class);
@@ -54,7 +54,7 @@ public final class StateBackupWriter implements RaftListener, AutoCloseable {
     private boolean looked;
     private volatile List<Fact> facts = List.of();
 
-    /** Where the record comes from. */
+    /** Where the cluster state comes from. */
     @FunctionalInterface
     public interface StateSource {
         /** All that this node has of it. @throws SubmitException.Unavailable while it has no lineage */

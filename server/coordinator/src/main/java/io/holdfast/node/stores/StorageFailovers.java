@@ -43,9 +43,9 @@ import java.util.UUID;
 import java.util.function.Function;
 
 /**
- * Handles the loss of a storage whose site is up: its jobs use the other site's store, at the same logical identifiers. What the
- * other store holds flows home by itself as soon as a store answers there again, as after any return; the storage takes over once it
- * lacks nothing. Runs on the active leader.
+ * Handles the loss of a storage whose site is up: its jobs use the other site's store, at the same logical identifiers. Data is
+ * replicated back automatically once a store responds at the old address, which takes over again when it is complete. Runs on the
+ * active leader.
  */
 public final class StorageFailovers {
     private static final int BATCH = 4_096;
@@ -279,7 +279,7 @@ public final class StorageFailovers {
                 .forEach(job -> log.submit(new StateCommand.PieceRecovered(job, log.lineage())));
     }
 
-    /** Which of the pieces that a store misses keep it from taking over, for people; empty when none does. */
+    /** Which of the pieces that a store misses keep it from taking over, for display; empty when none does. */
     static Optional<String> lacks(
             ClusterState state, List<CatalogRow> wanted, Set<ChunkId> missing, Site home) {
         AwaitedPieces awaited = new AwaitedPieces(state);

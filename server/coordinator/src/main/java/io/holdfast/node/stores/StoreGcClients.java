@@ -231,8 +231,8 @@ public final class StoreGcClients {
     }
 
     /**
-     * Jobs with sessions that the record does not know: listings, which stand in no record, and what was lost with a
-     * site. Nobody can say when they are over, so it counts since when they were seen.
+     * Jobs with sessions that the cluster state does not know: listings, which stand in no record, and what was lost with a site.
+     * Nobody can say when they are over, so it counts since when they were seen.
      */
     public static final class UnknownJobs {
         private record At(Endpoint store, UUID job) {}
@@ -323,7 +323,7 @@ public final class StoreGcClients {
                 .orElseThrow(() -> new IllegalStateException("run " + run + " is not kept"));
     }
 
-    /** What goes into the record: one stolen storage must not fill the log, the disks and the memory of all nodes. */
+    /** What goes into the cluster state: one stolen storage must not fill the log, the disks and the memory of all nodes. */
     static GcClient.Work brief(GcClient.Work said) {
         return new GcClient.Work(
                 said.run(),

@@ -59,7 +59,7 @@ public final class StoreRepairService implements AutoCloseable {
                 new StoreScrubber(
                         store,
                         repairer,
-                        // In a pool its leveller looks after them.
+                        // In a pool its rebalancer looks after them.
                         () ->
                                 rebalancer.isPooled()
                                         ? Optional.of(Set.of())
@@ -140,8 +140,8 @@ public final class StoreRepairService implements AutoCloseable {
     }
 
     /**
-     * The PIECE frames that a store has, if the record is right: of the pieces that both sites were seen to
-     * have and that no site has let go since. Empty while there is no record.
+     * The PIECE frames that a store has, if the cluster state is right: of the pieces that both sites were seen to have and that no
+     * site has let go since. Empty while there is no record.
      */
     public static Optional<Set<ChunkId>> proven(ClusterState state, Endpoint own, Site site) {
         if (!state.isSeeded()) {

@@ -98,7 +98,7 @@ public final class StoreReplication implements AutoCloseable {
      * @param own where this node's storage listens; empty when it has none
      * @param tls of role storage; null when there is none
      * @param mbr says which node is at the other end
-     * @param alarms told when another one is
+     * @param alarms notified when another one is
      * @param folder for cursors
      * @param grace of the collectors, which wait for the end of a shipper's session
      */
@@ -135,7 +135,7 @@ public final class StoreReplication implements AutoCloseable {
         }
     }
 
-    /** Says what else looks at the record each time that this does; it must not block. */
+    /** Says what else looks at the cluster state each time that this does; it must not block. */
     public void alongside(Runnable look) {
         alongside = look;
     }
@@ -254,7 +254,7 @@ public final class StoreReplication implements AutoCloseable {
      */
     private record Target(Endpoint storage, Optional<PoolMap> map, List<Endpoint> stores) {}
 
-    /** That, as one state of the record says. */
+    /** That, as one state of the cluster state says. */
     private record Mapped(ClusterState state, Optional<Target> endpoint) {}
 
     @SuppressWarnings("ReferenceEquality") // the same state, not one that looks like it

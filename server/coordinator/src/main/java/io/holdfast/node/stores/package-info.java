@@ -1,9 +1,9 @@
 /**
- * The stores and catalogs of both sites: that each has what it should.
+ * Keeps the stores and catalogs of both sites complete and in sync.
  *
- * <p>{@code StoreReplication} and {@code CatalogReplicator} carry chunks and rows to the other site, {@code StoreRepairService}
- * compares a store with what the record proves, {@code StorageFailovers} serves a lost storage from the other site,
- * and {@code StoreGcClients} asks the stores of both sites what they hold and delete.
+ * <p>{@code StoreReplication} and {@code CatalogReplicator} replicate chunks and rows, {@code StoreRepairService} scrubs and
+ * repairs a store, {@code StorageFailovers} redirects a lost storage service to the other site, and {@code StoreGcClients} calls
+ * the garbage collectors of all stores.
  */
 @NullMarked
 package io.holdfast.node.stores;

@@ -182,7 +182,7 @@ public final class ApiViews {
         }
     }
 
-    /** The counts of a job that has ended, as the record has them. */
+    /** The counts of a job that has ended, as the cluster state has them. */
     public static JobView.Progress totals(JobRecord job) {
         return progress(
                 job,
@@ -449,8 +449,8 @@ public final class ApiViews {
     }
 
     /**
-     * As the record has it, because a restart forgets. Where it does not, what this node remembers from
-     * before the change: a site that is back was heard just now.
+     * As the cluster state has it, because a restart forgets. Where it does not, what this node remembers from before the change: a
+     * site that is back was heard just now.
      */
     private static Optional<Long> lostSince(EpochRecord forced, Optional<Long> lastContactMicros) {
         return forced.change().lastContactMicros() > 0

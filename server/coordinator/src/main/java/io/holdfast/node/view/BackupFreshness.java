@@ -194,7 +194,7 @@ public final class BackupFreshness {
         return Optional.empty();
     }
 
-    /** The clients whose newest backup has warned, of whatever. Not each warning needs somebody. */
+    /** The clients whose newest backup has warned, of whatever. Not each warning needs attention. */
     public static List<Need> warned(StateQueries lookup, Instant now) {
         return lookup.clients().stream()
                 .filter(client -> !client.view().retired())

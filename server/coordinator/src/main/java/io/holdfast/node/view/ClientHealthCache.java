@@ -9,8 +9,8 @@ import java.time.Instant;
 import java.util.List;
 
 /**
- * Caches {@link BackupFreshness#facts}, which looks at every client. Pages share one answer while the record stays as it is; so
- * they learn what the clock alone brings, a backup that is late, up to half a minute later than a command does. Thread-safe.
+ * Caches {@link BackupFreshness#facts}, which looks at every client. Pages share one result while the cluster state is unchanged,
+ * so they may show an overdue backup up to half a minute later than a command. Thread-safe.
  */
 public final class ClientHealthCache {
     private static final Duration KEPT = Duration.ofSeconds(30);

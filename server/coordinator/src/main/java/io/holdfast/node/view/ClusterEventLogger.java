@@ -20,10 +20,7 @@ import java.util.UUID;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/**
- * Writes what happens in the cluster into this node's log, in words: each backup and restore with its outcome, each
- * resource that changes, and what operators did. All nodes write the same.
- */
+/** Logs cluster events as text: job outcomes, resource changes and operator actions. All nodes log the same events. */
 public final class ClusterEventLogger implements RaftListener {
     private static final Logger LOG = LoggerFactory.getLogger(ClusterEventLogger.class);
     private static final int MOST_SAID = 500;

@@ -36,13 +36,13 @@ public final class HealthChecks {
     /** Clocks that are kept right are within a second; an operator's signature is good for five minutes. */
     static final Duration CLOCK = Duration.ofMinutes(1);
 
-    /** A disk that is full within this needs somebody today. */
+    /** A disk that is full within this needs attention today. */
     static final Duration FULL = Duration.ofDays(7);
 
-    /** A node that is started again is back before. */
+    /** Long enough for a node to restart. */
     static final Duration SILENT = Duration.ofMinutes(1);
 
-    /** Longer than the active site is silent when the line between the sites hiccups. */
+    /** Longer than a brief outage of the WAN link. */
     static final Duration ABSENT = Duration.ofSeconds(10);
 
     /** Chunks are shipped while they are written: so long after its end a backup is at both sites. */
@@ -77,7 +77,7 @@ public final class HealthChecks {
         }
     }
 
-    /** Something that is so, and that may need somebody. */
+    /** An observation that may need attention. */
     public sealed interface Fact {
         /**
          * A site that was active, and does not know yet whether it still is.
@@ -201,7 +201,7 @@ public final class HealthChecks {
         /** A catalog row that could not be applied, in words. */
         record SetAside(String what) implements Fact {}
 
-        /** A store whose copy of the record is not written. */
+        /** A store whose copy of the cluster state is not written. */
         record RecordNotCopied(String node, String why) implements Fact {}
 
         /** A node that cannot keep the audit log. */
@@ -316,7 +316,7 @@ public final class HealthChecks {
         /** A method that cannot be brought to some agents of a site, and what came of asking each. */
         record NotPushed(List<Check> checks) implements Fact {}
 
-        /** What only an attacker or a broken program does. */
+        /** A security alarm. */
         record Alarm(
                 String subject,
                 boolean ofDevice,
@@ -327,7 +327,7 @@ public final class HealthChecks {
                 implements Fact {}
     }
 
-    /** One line for each thing that needs somebody, in the order of the facts. */
+    /** One line for each thing that needs attention, in the order of the facts. */
     public static List<Need> of(List<Fact> facts, long nowMicros) {
         List<Need> needs = new ArrayList<>();
         for (Fact fact : facts) {

@@ -206,7 +206,7 @@ public final class ReturnedSiteViews {
                         : new StateCommand.DeleteResource(item.id(), oursVersion));
     }
 
-    /** Refuses a planned move while a report waits for its signature. */
+    /** Refuses a switchover while a report waits for its signature. */
     public static void requireSigned(ClusterState state, String role) {
         state.reports().stream()
                 .filter(DivergenceReport::isOpen)

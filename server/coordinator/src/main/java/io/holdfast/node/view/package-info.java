@@ -1,8 +1,8 @@
 /**
- * What people are shown of the record. Pure functions over one state of it.
+ * User-facing views and health checks, as pure functions of the cluster state.
  *
- * <p>{@code ApiViews} makes the answers of the REST API, {@code ReturnedSiteViews} the report of a site that comes back,
- * and {@code HealthChecks} says what needs somebody: status, its exit code and the metrics are told from it.
+ * <p>{@code ApiViews} builds REST responses, and {@code ReturnedSiteViews} the report on a returned site. {@code HealthChecks}
+ * finds the problems that drive {@code status}, its exit code and the metrics.
  */
 @NullMarked
 package io.holdfast.node.view;

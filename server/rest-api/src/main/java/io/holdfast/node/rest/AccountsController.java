@@ -33,7 +33,7 @@ class AccountsController {
         return ControllerSupport.as(request, () -> api.accounts(name));
     }
 
-    /** Makes an account, or gives it another certificate or key. */
+    /** Creates an account, or replaces its certificate or key. */
     @Post("/accounts")
     Saved<AccountView> putAccount(HttpRequest<?> request, @Body PeopleApi.AccountChange body) {
         return ControllerSupport.as(request, () -> api.putAccount(whole(body)));
@@ -46,7 +46,7 @@ class AccountsController {
                 request, () -> api.deleteAccount(ControllerSupport.uuid("user or token", id)));
     }
 
-    /** Seals the caller's own account anew. */
+    /** Re-encrypts the caller's own account. */
     @Post("/accounts/own")
     Saved<AccountView> changeOwnAccount(
             HttpRequest<?> request, @Body PeopleApi.AccountChange body) {

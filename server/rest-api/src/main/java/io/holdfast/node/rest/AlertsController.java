@@ -20,7 +20,7 @@ class AlertsController {
         this.api = api;
     }
 
-    /** Has every node send a test by an alert. */
+    /** Sends a test alert from every node. */
     @Post("/alerts/tests")
     List<AlertApi.AlertTried> testAlert(HttpRequest<?> request, @Body AlertApi.AlertTrial body) {
         ControllerSupport.required("alert", body.alert());

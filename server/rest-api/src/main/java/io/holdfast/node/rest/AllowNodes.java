@@ -7,8 +7,8 @@ import java.lang.annotation.RetentionPolicy;
 import java.lang.annotation.Target;
 
 /**
- * A node may call this endpoint on its own behalf. All others take from a node only what an operator has
- * signed: a node is no operator. {@code cluster-node/ROLES.md} lists them.
+ * Marks an endpoint that a node may call on its own behalf. Other endpoints accept only operator-signed requests from nodes. Listed
+ * in {@code cluster-node/ROLES.md}.
  */
 @Documented
 @Retention(RetentionPolicy.RUNTIME)

@@ -6,7 +6,7 @@ import java.lang.annotation.Retention;
 import java.lang.annotation.RetentionPolicy;
 import java.lang.annotation.Target;
 
-/** A portal may call this endpoint with a data owner's session. The gate then decides as for that person. */
+/** Marks an endpoint that a portal may call with a data owner's session. The call is authorized as that user. */
 @Documented
 @Retention(RetentionPolicy.RUNTIME)
 @Target(ElementType.METHOD)

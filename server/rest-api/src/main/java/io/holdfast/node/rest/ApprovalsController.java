@@ -11,7 +11,7 @@ import io.micronaut.http.annotation.Post;
 import io.micronaut.scheduling.TaskExecutors;
 import io.micronaut.scheduling.annotation.ExecuteOn;
 
-/** Four eyes: what waits for a second person. */
+/** The REST routes for two-person approval. */
 @Controller("/api/v1/approvals")
 @ExecuteOn(TaskExecutors.BLOCKING)
 class ApprovalsController {
@@ -21,34 +21,34 @@ class ApprovalsController {
         this.api = api;
     }
 
-    /** Whether four eyes are on, who counts, and the requests. */
+    /** Returns whether two-person approval is enabled, the approvers, and the requests. */
     @Get
     ApprovalApi.Approvals approvals(HttpRequest<?> request) {
         return ControllerSupport.as(request, api::approvals);
     }
 
-    /** Signs for a request; the last signature carries it out. */
+    /** Approves a request. The last approval executes it. */
     @Post("/approve")
     Saved<ApprovalApi.Request> approve(HttpRequest<?> request, @Body ApprovalApi.Verdict body) {
         ControllerSupport.required("request", body.request());
         return ControllerSupport.as(request, () -> api.approve(body));
     }
 
-    /** Ends a request. */
+    /** Rejects a request. */
     @Post("/reject")
     Saved<ApprovalApi.Request> reject(HttpRequest<?> request, @Body ApprovalApi.Verdict body) {
         ControllerSupport.required("request", body.request());
         return ControllerSupport.as(request, () -> api.reject(body));
     }
 
-    /** Asks to switch four eyes on or off. */
+    /** Requests enabling or disabling two-person approval. */
     @Post("/switch")
     Saved<ApprovalApi.Request> switchFourEyes(
             HttpRequest<?> request, @Body ApprovalApi.Switch body) {
         return ControllerSupport.as(request, () -> api.switchFourEyes(body));
     }
 
-    /** Asks to be among those who count. */
+    /** Requests adding the caller to the approvers. */
     @Post("/join")
     Saved<ApprovalApi.Request> joinFourEyes(HttpRequest<?> request, @Body ApprovalApi.Join body) {
         return ControllerSupport.as(request, () -> api.joinFourEyes(body));

@@ -23,7 +23,7 @@ class AuditController {
         this.api = api;
     }
 
-    /** Entries of the audit log, newest first. */
+    /** Lists audit log entries, newest first. */
     @AllowNodes("learns whether another node's program knows the audit log")
     @Get
     AuditApi.AuditPage audit(
@@ -46,14 +46,14 @@ class AuditController {
         return ControllerSupport.as(request, () -> api.auditPart(part));
     }
 
-    /** Has every node compare its copy with the record. */
+    /** Has every node verify its copy of the audit log. */
     @AllowNodes("asks the other nodes for an operator")
     @Get("/proofs")
     List<AuditApi.AuditProof> verifyAudit(HttpRequest<?> request) {
         return ControllerSupport.as(request, api::verifyAudit);
     }
 
-    /** For nodes alone: enters what the asking node has noted. */
+    /** For nodes only: appends the calling node's audit events. */
     @AllowNodes("hands the leader what it has noted")
     @Post("/deeds")
     AuditApi.AuditSize enterDeeds(HttpRequest<?> request, @Body AuditApi.NotedDeeds body) {

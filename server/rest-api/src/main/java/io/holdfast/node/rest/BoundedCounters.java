@@ -3,7 +3,7 @@ package io.holdfast.node.rest;
 import java.util.HashMap;
 import java.util.Map;
 
-/** Counters by key, with a limit for each and one for the number of keys. For one thread. */
+/** Counters by key, with a limit for each and one for the number of keys. Not thread-safe. */
 final class BoundedCounters<K> {
     private final int each;
     private final int holders;

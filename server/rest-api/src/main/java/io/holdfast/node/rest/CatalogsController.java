@@ -11,7 +11,7 @@ import io.micronaut.scheduling.TaskExecutors;
 import io.micronaut.scheduling.annotation.ExecuteOn;
 import org.jspecify.annotations.Nullable;
 
-/** All catalogs as one. */
+/** The REST routes for queries across all catalogs. */
 @Controller("/api/v1/catalogs")
 @ExecuteOn(TaskExecutors.BLOCKING)
 class CatalogsController {
@@ -21,7 +21,7 @@ class CatalogsController {
         this.api = api;
     }
 
-    /** Data pieces of all catalogs, newest first, and which catalogs are silent. */
+    /** Lists the backups in all catalogs, newest first, and the catalogs that are unreachable. */
     @AllowNodes("shows an operator what the leader knows")
     @AllowOwners
     @Get("/pieces")

@@ -15,7 +15,7 @@ import io.micronaut.scheduling.annotation.ExecuteOn;
 import java.util.List;
 import java.util.Optional;
 
-/** Certificates: who has one until when, new ones, and revocations. */
+/** The REST routes for listing, renewing and revoking certificates. */
 @Controller("/api/v1")
 @ExecuteOn(TaskExecutors.BLOCKING)
 class CertificatesController {
@@ -32,7 +32,7 @@ class CertificatesController {
         return ControllerSupport.as(request, api::certificates);
     }
 
-    /** Certifies the key that the record has for a client's agent; PEM. */
+    /** Issues a PEM certificate for the enrolled key of a client's agent. */
     @Post("/certificates/agents")
     List<String> certifyAgent(HttpRequest<?> request, @Body CertificateApi.AgentToCertify body) {
         ControllerSupport.required("client", body.client());

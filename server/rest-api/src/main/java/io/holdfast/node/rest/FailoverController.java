@@ -26,7 +26,7 @@ import java.util.List;
 import java.util.Optional;
 import java.util.UUID;
 
-/** The REST routes for failover and failback. A failover is asked of a node of the site that shall take over. */
+/** The REST routes for failover and failback. Send a failover to a node of the site that is to take over. */
 @Controller("/api/v1")
 @ExecuteOn(TaskExecutors.BLOCKING)
 class FailoverController {
@@ -36,7 +36,7 @@ class FailoverController {
         this.api = api;
     }
 
-    /** What a failover at this node would do. Changes nothing. */
+    /** Previews a failover at this node. Changes nothing. */
     @Get("/failover/preflight")
     PreflightView preflight(HttpRequest<?> request) {
         return ControllerSupport.as(request, api::failoverPreflight);
@@ -55,7 +55,7 @@ class FailoverController {
         return ControllerSupport.as(request, () -> api.failover(complete));
     }
 
-    /** What was acknowledged at the lost site and is not known to be here. */
+    /** Lists what the lost site acknowledged and may be missing here. */
     @Get("/failover/loss-ledger")
     LossLedgerView lossLedger(HttpRequest<?> request) {
         return ControllerSupport.as(request, api::lossLedger);
@@ -73,7 +73,7 @@ class FailoverController {
         return ControllerSupport.as(request, () -> api.autoFailover(complete));
     }
 
-    /** Chooses what becomes of writes that cannot be PROTECTED; the operator is the certificate's. */
+    /** Sets the policy for writes that cannot be PROTECTED. The operator is taken from the certificate. */
     @Post("/ack-policy")
     Saved<StatusView> ackPolicy(HttpRequest<?> request, @Body Requests.ChooseAckPolicy body) {
         Requests.ChooseAckPolicy complete =
@@ -98,7 +98,7 @@ class FailoverController {
         return ControllerSupport.as(request, () -> api.switchover(complete));
     }
 
-    /** How far a failover or switchover is whose request this node has not answered yet. */
+    /** Returns the progress of a failover or switchover that this node is serving. */
     @AllowNodes("tells an operator how far the leader is")
     @Get("/moves/{operation}")
     MoveView move(HttpRequest<?> request, String operation) {
@@ -106,14 +106,14 @@ class FailoverController {
         return ControllerSupport.as(request, () -> api.move(id));
     }
 
-    /** What became of a site that returned. */
+    /** Returns the reconciliation report of a returned site. */
     @AllowNodes("shows an operator what the leader knows")
     @Get("/reconcile")
     ReconcileView reconcile(HttpRequest<?> request) {
         return ControllerSupport.as(request, api::reconcileReport);
     }
 
-    /** Makes one change of the returned site here too. The operator is taken from the certificate. */
+    /** Applies one of the returned site's changes here. The operator is taken from the certificate. */
     @Post("/reconcile/apply")
     Saved<ReconcileView.Setting> reapply(HttpRequest<?> request, @Body Requests.Reapply body) {
         Requests.Reapply complete =
@@ -124,7 +124,7 @@ class FailoverController {
         return ControllerSupport.as(request, () -> api.reconcileApply(complete));
     }
 
-    /** Signs every report of a return. The operator is taken from the certificate. */
+    /** Signs all reconciliation reports. The operator is taken from the certificate. */
     @Post("/reconcile/sign")
     Saved<ReconcileView> sign(HttpRequest<?> request, @Body Requests.Sign body) {
         Requests.Sign complete =
@@ -135,14 +135,14 @@ class FailoverController {
         return ControllerSupport.as(request, () -> api.reconcileSign(complete));
     }
 
-    /** Which site acts, and how the other one stands. Asks nobody. */
+    /** Returns the active site and the status of the other one, from local data. */
     @AllowOwners
     @Get("/sites/standing")
     StandingView standing(HttpRequest<?> request) {
         return ControllerSupport.as(request, api::standing);
     }
 
-    /** What the record says of a move to the site that is not active. Asks nobody. */
+    /** Returns the expected effect of a failover, from local data. */
     @Get("/sites/outlook")
     OutlookView outlook(HttpRequest<?> request) {
         return ControllerSupport.as(request, api::outlook);
@@ -159,28 +159,28 @@ class FailoverController {
         return ControllerSupport.as(request, () -> api.changeSite(complete));
     }
 
-    /** The storages, and which site's stores their jobs use. */
+    /** Lists the storage services, and which site's store their jobs use. */
     @AllowNodes("shows an operator what the leader knows")
     @Get("/storages")
     List<StorageView> storages(HttpRequest<?> request) {
         return ControllerSupport.as(request, api::storages);
     }
 
-    /** The other site's store is used in place of a lost one. */
+    /** Redirects a lost storage service's jobs to the other site's store. */
     @Post("/storages/failover")
     Saved<StorageView> storageFailover(HttpRequest<?> request, @Body Requests.StorageMove body) {
         Requests.StorageMove complete = complete(request, body);
         return ControllerSupport.as(request, () -> api.storageFailover(complete));
     }
 
-    /** A healed storage takes over again. */
+    /** Returns jobs to a repaired storage service. */
     @Post("/storages/failback")
     Saved<StorageView> storageFailback(HttpRequest<?> request, @Body Requests.StorageMove body) {
         Requests.StorageMove complete = complete(request, body);
         return ControllerSupport.as(request, () -> api.storageFailback(complete));
     }
 
-    /** Has the stores read themselves through, or says how far they are. */
+    /** Starts verifying the stores, or returns the progress. */
     @Post("/verifications")
     VerificationView verify(HttpRequest<?> request, @Body Requests.Verify body) {
         Requests.Verify complete =

@@ -11,7 +11,7 @@ import io.micronaut.scheduling.TaskExecutors;
 import io.micronaut.scheduling.annotation.ExecuteOn;
 import org.jspecify.annotations.Nullable;
 
-/** Files in the backups. */
+/** The REST routes for files in backups. */
 @Controller("/api/v1/files")
 @ExecuteOn(TaskExecutors.BLOCKING)
 class FilesController {
@@ -21,7 +21,7 @@ class FilesController {
         this.api = api;
     }
 
-    /** Paths that fit a pattern, with their versions, as the clients' agents find them. */
+    /** Finds paths that match a pattern, with their versions, through the clients' agents. */
     @AllowNodes("shows an operator what the leader knows")
     @AllowOwners
     @Get

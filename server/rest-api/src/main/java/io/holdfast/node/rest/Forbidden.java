@@ -3,7 +3,7 @@ package io.holdfast.node.rest;
 import io.holdfast.node.api.ApiException;
 import io.holdfast.node.api.ErrorView;
 
-/** The caller may not do this, whatever the cluster's mode is: HTTP 403. Certainly not done. */
+/** The caller lacks permission, in any cluster mode: HTTP 403. The request had no effect. */
 final class Forbidden extends RuntimeException {
     private static final long serialVersionUID = 1;
 

@@ -15,7 +15,7 @@ import io.micronaut.scheduling.annotation.ExecuteOn;
 import java.util.List;
 import java.util.UUID;
 
-/** The settings of reference devices, restored to a whole group. */
+/** The REST routes for restoring reference devices' settings to a group. */
 @Controller("/api/v1/group-restores")
 @ExecuteOn(TaskExecutors.BLOCKING)
 class GroupRestoresController {
@@ -25,7 +25,7 @@ class GroupRestoresController {
         this.api = api;
     }
 
-    /** Writes a job into the record; no device is asked yet. */
+    /** Prepares a group restore, without contacting any device. */
     @Post
     Saved<GroupRestore> prepare(HttpRequest<?> request, @Body GroupPlan body) {
         ControllerSupport.required("id", body.id());
@@ -41,20 +41,20 @@ class GroupRestoresController {
         return ControllerSupport.as(request, () -> api.startGroupRestore(body));
     }
 
-    /** Asks no more devices. */
+    /** Cancels a group restore. */
     @Post("/{id}/cancel")
     Saved<GroupRestore> cancel(HttpRequest<?> request, String id) {
         UUID job = ControllerSupport.uuid("group restore", id);
         return ControllerSupport.as(request, () -> api.cancelGroupRestore(job));
     }
 
-    /** Jobs, newest first, without their devices. */
+    /** Lists group restores, newest first, without their devices. */
     @Get
     List<GroupRestore> list(HttpRequest<?> request) {
         return ControllerSupport.as(request, api::groupRestores);
     }
 
-    /** One job, with the result of each device. */
+    /** Returns one group restore, with each device's result. */
     @Get("/{id}")
     GroupRestore one(HttpRequest<?> request, String id) {
         UUID job = ControllerSupport.uuid("group restore", id);

@@ -15,7 +15,7 @@ import java.util.List;
 import java.util.UUID;
 import org.jspecify.annotations.Nullable;
 
-/** What became of backups. */
+/** The REST routes for backup history. */
 @Controller("/api/v1")
 @ExecuteOn(TaskExecutors.BLOCKING)
 class HistoryController {
@@ -25,7 +25,7 @@ class HistoryController {
         this.api = api;
     }
 
-    /** How each client stands, and its outcomes day by day. */
+    /** Returns each client's status and daily backup outcomes. */
     @AllowOwners
     @Get("/history")
     HistoryView history(
@@ -36,13 +36,13 @@ class HistoryController {
                 request, () -> api.history(new HistoryApi.Period(client, days)));
     }
 
-    /** When each store is full. */
+    /** Forecasts when each store of both sites will be full. */
     @Get("/history/stores")
     List<StoreForecast> stores(HttpRequest<?> request) {
         return ControllerSupport.as(request, api::storeForecasts);
     }
 
-    /** Jobs that the record still has, 50 at a time, with counts. */
+    /** Searches recent jobs, 50 at a time, with counts. */
     @Get("/history/jobs")
     JobSearchApi.Found jobs(
             HttpRequest<?> request,
@@ -57,7 +57,7 @@ class HistoryController {
         return ControllerSupport.as(request, () -> api.searchJobs(search));
     }
 
-    /** How one job went, or goes. */
+    /** Returns a job's progress over time. */
     @AllowNodes("shows an operator what the leader has heard")
     @AllowOwners
     @Get("/jobs/{id}/course")

@@ -17,7 +17,7 @@ import java.util.List;
 import java.util.UUID;
 import org.jspecify.annotations.Nullable;
 
-/** Backups, restores and their jobs. */
+/** The REST routes for backup and restore jobs. */
 @Controller("/api/v1")
 @ExecuteOn(TaskExecutors.BLOCKING)
 class JobsController {

@@ -11,9 +11,9 @@ public interface JoinHandler {
     Optional<String> script(UUID invitation);
 
     /**
-     * Gives an invitation to the first who proves its token, and to the same one again.
+     * Assigns an invitation to the first client that proves its token. That client may retry.
      *
-     * @param from his address, for the audit
+     * @param from the client's address, for the audit log
      */
     Json claim(JoinRequest request, String from);
 

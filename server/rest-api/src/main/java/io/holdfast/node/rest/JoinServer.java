@@ -59,8 +59,8 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * The HTTPS server for those who join and have no certificate yet: four calls (ROLES.md). It is a server
- * of its own with one thread, so that the REST API shakes no stranger's hand, and a firewall can close this alone.
+ * The HTTPS server for those who join and have no certificate yet: four calls (ROLES.md). It is separate and single-threaded, so
+ * that the REST API accepts no anonymous peers and a firewall can block joining alone.
  *
  * <p>A connection carries one request, of {@value #MAX_WIRE_BYTES} bytes with its handshake, within {@value
  * #REQUEST_SECONDS} s. For the {@link ConnectionLimiter}, it has authenticated once it has shown
@@ -100,7 +100,7 @@ public final class JoinServer implements AutoCloseable {
                         1, new DefaultThreadFactory("join-door", true), NioIoHandler.newFactory());
     }
 
-    /** Opens a node's door. @throws IOException when its port is taken */
+    /** Opens a node's join port. @throws IOException when its port is taken */
     public static JoinServer open(NodeConfig config, TlsMaterial tls, JoinHandler handler)
             throws IOException {
         Endpoint at = Invitation.door(config.listen().at(config.listen().rest()));

@@ -13,7 +13,7 @@ import io.micronaut.scheduling.annotation.ExecuteOn;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
-/** The method repository: this node's packages, and pushes to the agents of its site. */
+/** The REST routes for this node's method packages, and for pushing them to its site's agents. */
 @Controller("/api/v1/methods")
 @ExecuteOn(TaskExecutors.BLOCKING)
 class MethodsController {
@@ -29,7 +29,7 @@ class MethodsController {
         return ControllerSupport.as(request, () -> api.methods(name));
     }
 
-    /** A part of a package. */
+    /** Downloads a part of a package. */
     @AllowNodes("fetches the packages that it lacks")
     @Get("/packages/{sha256}")
     MethodApi.Part packagePart(
@@ -38,7 +38,7 @@ class MethodsController {
                 request, () -> api.packagePart(new MethodApi.PartAt(sha256, offset)));
     }
 
-    /** Gives this node the next part of a package. */
+    /** Uploads the next part of a package. */
     @Post("/packages")
     MethodApi.Received uploadPackage(HttpRequest<?> request, @Body MethodApi.Part body) {
         ControllerSupport.required("sha256", body.sha256());

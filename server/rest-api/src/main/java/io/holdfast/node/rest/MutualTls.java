@@ -14,9 +14,8 @@ import java.util.Optional;
 import javax.net.ssl.SSLException;
 
 /**
- * The TLS of the server: the node's own key from memory, and clients of the same cluster whose
- * certificate is valid now. A rehearsal is refused here; other roles are judged by
- * {@link RestConnectionLimits}, once they have proven their keys.
+ * The REST server's TLS setup: uses the node's in-memory key and accepts currently valid certificates of this cluster. Rehearsal
+ * certificates are refused here; {@link RestConnectionLimits} checks other roles after the handshake.
  */
 @Singleton
 @Replaces(CertificateProvidedSslBuilder.class)

@@ -14,7 +14,7 @@ import io.micronaut.scheduling.annotation.ExecuteOn;
 import java.util.List;
 import java.util.UUID;
 
-/** Data owners, their restore tests and verdicts. */
+/** The REST routes for data owners, their restore tests and verdicts. */
 @Controller("/api/v1/owners")
 @ExecuteOn(TaskExecutors.BLOCKING)
 class OwnersController {
@@ -38,7 +38,7 @@ class OwnersController {
         return ControllerSupport.as(request, () -> api.verdicts(client));
     }
 
-    /** What a restore test has shown. */
+    /** Returns the result of a restore test. */
     @AllowOwners
     @Get("/tests/{id}")
     OwnerApi.RestoreTest restoreTest(HttpRequest<?> request, String id) {
@@ -46,7 +46,7 @@ class OwnersController {
         return ControllerSupport.as(request, () -> api.restoreTest(job));
     }
 
-    /** Keeps what an owner says of a restore test. */
+    /** Stores an owner's verdict on a restore test. */
     @AllowOwners
     @Post("/verdicts")
     Saved<OwnerApi.Verdict> judge(HttpRequest<?> request, @Body OwnerApi.Judgement body) {
@@ -56,14 +56,14 @@ class OwnersController {
         return ControllerSupport.as(request, () -> api.judge(body));
     }
 
-    /** What the owners of a client and the backup team have written to each other. */
+    /** Lists the messages between a client's owners and the backup team. */
     @AllowOwners
     @Get("/messages")
     List<OwnerApi.Message> messages(HttpRequest<?> request, @QueryValue String client) {
         return ControllerSupport.as(request, () -> api.messages(client));
     }
 
-    /** Adds a message to these. */
+    /** Adds a message to a client's thread. */
     @AllowOwners
     @Post("/messages")
     Saved<OwnerApi.Message> write(HttpRequest<?> request, @Body OwnerApi.Writing body) {
@@ -72,7 +72,7 @@ class OwnersController {
         return ControllerSupport.as(request, () -> api.writeMessage(body));
     }
 
-    /** Keeps an owner's answer to hand-overs. */
+    /** Records an owner's response to client handovers. */
     @AllowOwners
     @Post("/handovers")
     Saved<List<UUID>> acknowledge(HttpRequest<?> request, @Body OwnerApi.Acknowledgement body) {
@@ -80,14 +80,14 @@ class OwnersController {
         return ControllerSupport.as(request, () -> api.acknowledge(body));
     }
 
-    /** What the data owner who asks has chosen. */
+    /** Returns the calling data owner's settings. */
     @AllowOwners
     @Get("/settings")
     OwnerApi.Chosen settings(HttpRequest<?> request) {
         return ControllerSupport.as(request, api::settings);
     }
 
-    /** Changes that. */
+    /** Updates the calling data owner's settings. */
     @AllowOwners
     @Post("/settings")
     Saved<OwnerApi.Chosen> change(HttpRequest<?> request, @Body OwnerApi.Settings body) {

@@ -30,9 +30,9 @@ import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Lets in operators, by the identity in their certificate, and nodes: with what an operator has signed,
- * or on their own behalf where the endpoint is for {@link AllowNodes}. A portal is let in to sign people in, and as the data
- * owner whose session it shows where the endpoint is for {@link AllowOwners}. Remembers who asks.
+ * Authenticates REST requests and records the caller. Operators are identified by certificate. Nodes need an operator-signed
+ * request, or an {@link AllowNodes} endpoint. Portals may sign users in, and call {@link AllowOwners} endpoints with a data owner's
+ * session.
  */
 @ServerFilter(ServerFilter.MATCH_ALL_PATTERN)
 final class PeerAuthFilter {

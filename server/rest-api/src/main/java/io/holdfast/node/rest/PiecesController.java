@@ -16,7 +16,7 @@ import java.util.Objects;
 import java.util.UUID;
 import org.jspecify.annotations.Nullable;
 
-/** The catalog: data pieces and what is in them. */
+/** The REST routes for data pieces (backups) and their content. */
 @Controller("/api/v1/pieces")
 @ExecuteOn(TaskExecutors.BLOCKING)
 class PiecesController {
@@ -26,7 +26,7 @@ class PiecesController {
         this.api = api;
     }
 
-    /** Data pieces, newest first. */
+    /** Lists backups (data pieces), newest first. */
     @AllowNodes("shows an operator what the leader knows")
     @AllowOwners
     @Get
@@ -40,7 +40,7 @@ class PiecesController {
                 request, () -> api.pieces(new Requests.PieceFilter(client, limit, partial, until)));
     }
 
-    /** One data piece. */
+    /** Returns one backup. */
     @AllowNodes("shows an operator what the leader knows")
     @AllowOwners
     @Get("/{id}")
@@ -49,7 +49,7 @@ class PiecesController {
         return ControllerSupport.as(request, () -> api.piece(piece));
     }
 
-    /** Its sealed header, from which an operator with the passphrase makes a grant. */
+    /** Returns a backup's header, from which an operator with the passphrase creates a read grant. */
     @AllowNodes("shows an operator what the leader knows")
     @Get("/{id}/header")
     SealedPiece header(HttpRequest<?> request, String id) {
@@ -57,7 +57,7 @@ class PiecesController {
         return ControllerSupport.as(request, () -> api.sealedPiece(piece));
     }
 
-    /** Entries of its tree, opened by an agent: servers have no keys. */
+    /** Lists the files in a backup. An agent decrypts the names, since servers have no keys. */
     @AllowNodes("shows an operator what the leader knows")
     @AllowOwners
     @Get("/{id}/entries")

@@ -14,7 +14,7 @@ import io.swagger.v3.oas.annotations.Hidden;
 import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
-/** Signing in at a portal, and its feed. {@link PeerAuthFilter} lets nobody else in here, so it is no part of the API's description. */
+/** The REST routes for portal sign-in and the job feed. {@link PeerAuthFilter} admits only portals, so they are not in the API description. */
 @Controller("/api/v1/portal")
 @ExecuteOn(TaskExecutors.BLOCKING)
 @Hidden

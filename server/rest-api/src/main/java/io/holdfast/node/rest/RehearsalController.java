@@ -10,7 +10,7 @@ import io.micronaut.http.annotation.Post;
 import io.micronaut.scheduling.TaskExecutors;
 import io.micronaut.scheduling.annotation.ExecuteOn;
 
-/** Rehearsals of a failover. Their reports are resources of type {@code rehearsal}. */
+/** The REST routes for DR rehearsals. Their reports are resources of type {@code rehearsal}. */
 @Controller("/api/v1/rehearsals")
 @ExecuteOn(TaskExecutors.BLOCKING)
 class RehearsalController {
@@ -20,7 +20,7 @@ class RehearsalController {
         this.api = api;
     }
 
-    /** Plays a failover through in a sandbox; answers when it is gone. */
+    /** Runs a DR rehearsal in a sandbox, and responds when it has finished. */
     @AllowNodes("the leader has the other site rehearse when it is due")
     @Post
     RehearsalView rehearse(HttpRequest<?> request, @Body Requests.Rehearsal body) {

@@ -18,9 +18,9 @@ import java.util.UUID;
 import javax.net.ssl.X509TrustManager;
 
 /**
- * Verifies a signed request: a valid operator certificate of this cluster, a recent signature of this very request, and an operation id
- * that was not used for another. Whoever repeats a request within that time, an operator or a node that kept it, gets the answer of the
- * first: the record carries out an operation once. Thread-safe.
+ * Verifies a signed request: a valid operator certificate of this cluster, a recent signature of this very request, and an
+ * operation id that was not used for another. A replay within the validity period returns the first result, since the state machine
+ * executes each operation once. Thread-safe.
  */
 final class RequestSignatureCheck {
     /** How far the clocks of an operator and of a node may be apart. */

@@ -23,7 +23,7 @@ import java.util.List;
 import java.util.UUID;
 import org.jspecify.annotations.Nullable;
 
-/** The resource DB: clients, groups, schedules, policies, devices, catalogs, Replication rows. */
+/** The REST routes for the resource DB: clients, groups, schedules, policies, devices, catalogs, Replication rows. */
 @Controller("/api/v1/resources")
 @ExecuteOn(TaskExecutors.BLOCKING)
 class ResourcesController {
@@ -75,13 +75,13 @@ class ResourcesController {
                 && resource.name().endsWith(" " + node);
     }
 
-    /** What some changes would do. Changes nothing. */
+    /** Previews the impact of configuration changes. Changes nothing. */
     @Post("/forecast")
     ForecastView forecast(HttpRequest<?> request, @Body Requests.Changes changes) {
         return ControllerSupport.as(request, () -> api.forecast(changes));
     }
 
-    /** Makes some changes, in their order; none when one would be refused. */
+    /** Applies configuration changes in order; none if one would be refused. */
     @Post("/changes")
     Saved<List<ResourceView>> change(HttpRequest<?> request, @Body Requests.Changes changes) {
         return ControllerSupport.as(request, () -> api.change(changes));

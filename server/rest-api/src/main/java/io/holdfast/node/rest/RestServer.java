@@ -65,8 +65,8 @@ public final class RestServer implements AutoCloseable {
      * Starts the server at the configured host and port.
      *
      * @param tls of role {@code node}
-     * @param alarms told of requests that no honest program makes
-     * @param audit told of requests that are refused before they become a call
+     * @param alarms notified of requests that no honest program makes
+     * @param audit notified of requests that are refused before they become a call
      * @throws IOException when the port is taken or the host is not an address of this machine
      */
     public static RestServer start(

@@ -30,7 +30,7 @@ class RetentionController {
         this.api = api;
     }
 
-    /** The policies, and of every data piece whether it stays and why. */
+    /** Returns the policies, and whether and why each backup is kept. */
     @AllowNodes("shows an operator what the leader knows")
     @Get("/retention")
     RetentionView retention(HttpRequest<?> request) {
@@ -43,7 +43,7 @@ class RetentionController {
         return ControllerSupport.as(request, api::confirmClock);
     }
 
-    /** Data pieces expire by name, after a delay. */
+    /** Expires backups manually, after a delay. */
     @Post("/expiries")
     Saved<List<ExpiryView>> expire(HttpRequest<?> request, @Body Requests.Expire body) {
         Requests.Expire complete =
@@ -55,14 +55,14 @@ class RetentionController {
         return ControllerSupport.as(request, () -> api.expire(complete));
     }
 
-    /** The data pieces and holds that are to end, and can be taken back. */
+    /** Lists the pending expiries and hold releases, which can still be undone. */
     @AllowNodes("shows an operator what the leader knows")
     @Get("/expiries")
     List<EndingView> endings(HttpRequest<?> request) {
         return ControllerSupport.as(request, api::endings);
     }
 
-    /** Some of them stay. */
+    /** Cancels pending expiries or hold releases. */
     @Post("/expiries/take-back")
     Saved<List<EndingView>> takeBack(HttpRequest<?> request, @Body Requests.TakeBack body) {
         Requests.TakeBack complete =
@@ -73,14 +73,14 @@ class RetentionController {
         return ControllerSupport.as(request, () -> api.takeBack(complete));
     }
 
-    /** The legal holds. */
+    /** Lists the legal holds. */
     @AllowNodes("shows an operator what the leader knows")
     @Get("/holds")
     List<HoldView> holds(HttpRequest<?> request) {
         return ControllerSupport.as(request, api::holds);
     }
 
-    /** A legal hold begins. */
+    /** Places a legal hold. */
     @Post("/holds")
     Saved<HoldView> hold(HttpRequest<?> request, @Body Requests.Hold body) {
         Requests.Hold complete =
@@ -93,7 +93,7 @@ class RetentionController {
         return ControllerSupport.as(request, () -> api.hold(complete));
     }
 
-    /** A legal hold ends. */
+    /** Releases a legal hold. */
     @Post("/holds/release")
     Saved<HoldView> release(HttpRequest<?> request, @Body Requests.Release body) {
         Requests.Release complete =
@@ -104,7 +104,7 @@ class RetentionController {
         return ControllerSupport.as(request, () -> api.release(complete));
     }
 
-    /** How the collection of garbage stands. */
+    /** Returns the status of garbage collection. */
     @AllowNodes("shows an operator what the leader knows")
     @Get("/gc")
     GcView gc(HttpRequest<?> request) {
@@ -117,7 +117,7 @@ class RetentionController {
         return ControllerSupport.as(request, api::collect);
     }
 
-    /** Why every byte of every store stays or goes. Changes nothing. */
+    /** Explains why each byte of each store is kept or deleted. Changes nothing. */
     @AllowNodes("shows an operator what the leader knows")
     @Get("/gc/plan")
     GcPlanView plan(HttpRequest<?> request) {

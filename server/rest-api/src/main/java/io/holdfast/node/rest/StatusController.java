@@ -18,7 +18,7 @@ import io.micronaut.scheduling.annotation.ExecuteOn;
 import io.swagger.v3.oas.annotations.Hidden;
 import java.io.IOException;
 
-/** The cluster, this node, an identifier, and the description of the API. */
+/** The REST routes for cluster and node status, identifier resolution, and the API description. */
 @Controller
 @ExecuteOn(TaskExecutors.BLOCKING)
 class StatusController {
@@ -29,13 +29,13 @@ class StatusController {
         this.api = api;
     }
 
-    /** The cluster as this node sees it. */
+    /** Returns the cluster's status as this node sees it. */
     @Get("/api/v1/status")
     StatusView status(HttpRequest<?> request) {
         return ControllerSupport.as(request, api::status);
     }
 
-    /** Whether this node is well: 200 when it is UP, 503 when it is DOWN. */
+    /** Returns this node's health: 200 when UP, 503 when DOWN. */
     @AllowNodes("its own monitoring")
     @Get(uris = {"/health", "/api/v1/health"})
     HttpResponse<HealthView> health(HttpRequest<?> request) {
@@ -47,7 +47,7 @@ class StatusController {
                 .body(health);
     }
 
-    /** This node in numbers, as a monitoring system reads them: the text format of Prometheus. */
+    /** Returns this node's metrics in the Prometheus text format. */
     @AllowNodes("its own monitoring")
     @Get("/metrics")
     @Produces(PrometheusFormat.TYPE)
@@ -55,14 +55,14 @@ class StatusController {
         return PrometheusFormat.of(ControllerSupport.as(request, api::metrics));
     }
 
-    /** This node in numbers. */
+    /** Returns this node's metrics as JSON. */
     @AllowNodes("its own monitoring")
     @Get("/api/v1/metrics")
     MetricsView metricsView(HttpRequest<?> request) {
         return ControllerSupport.as(request, api::metrics);
     }
 
-    /** How an identifier would be dialled now. */
+    /** Resolves an identifier for the active site. */
     @Get("/api/v1/resolve")
     IdentifierView resolve(HttpRequest<?> request, @QueryValue String identifier) {
         return ControllerSupport.as(request, () -> api.resolve(identifier));

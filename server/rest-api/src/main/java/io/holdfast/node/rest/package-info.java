@@ -1,7 +1,6 @@
 /**
- * The REST API under {@code /api/v1}: a thin HTTP skin of {@link io.holdfast.node.api.NodeApi} over
- * mutual TLS. Peers are identified by the URI in their certificate, whatever
- * their address.
+ * The REST API under {@code /api/v1}: a thin HTTP layer for {@link io.holdfast.node.api.NodeApi} over mutual TLS. Peers are
+ * identified by the URI in their certificate, whatever their address.
  *
  * <p>The beans exist only in the context that {@link io.holdfast.node.rest.RestServer} starts; other
  * Micronaut contexts of the same process do not see them.

@@ -10,7 +10,7 @@ import java.util.UUID;
 
 /** The part of the cluster state that signing in needs. Reads are of this node's own copy, and cheap. Thread-safe. */
 public interface AccountStore {
-    /** The MBR; empty until this node has the record. */
+    /** The MBR; empty until this node has the cluster state. */
     Optional<Mbr> mbr();
 
     /** An account by its id. */

@@ -10,7 +10,7 @@ import java.time.InstantSource;
 import java.util.List;
 import java.util.Optional;
 
-/** Seals short, expiring notes for a browser to bring back, with a key that only the nodes have. Thread-safe. */
+/** Encrypts short, expiring tokens that a browser sends back, with a key that only the nodes have. Thread-safe. */
 record BrowserTokenSealer(SealingKey nodes, InstantSource clock, SecureRandom random) {
     /** What was written, and until when it counts. */
     record Note(Instant until, List<String> words) {

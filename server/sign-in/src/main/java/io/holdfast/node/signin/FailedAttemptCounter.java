@@ -6,8 +6,8 @@ import java.time.Instant;
 import java.util.LinkedHashMap;
 
 /**
- * Counts failed attempts by key. After the free ones each has to wait: 15 seconds, then twice as long each time, up to 5 minutes. An hour
- * without a try forgets all. A try counts as wrong from its beginning, so that many at once gain nothing. Keeps the newest 10,000 keys.
+ * Counts failed attempts by key. After the free attempts, the delay starts at 15 seconds and doubles up to 5 minutes. An idle hour
+ * resets it. An attempt counts as failed from its start, so parallel attempts gain nothing. Keeps the newest 10,000 keys.
  * Thread-safe.
  */
 final class FailedAttemptCounter {

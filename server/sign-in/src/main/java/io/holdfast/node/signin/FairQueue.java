@@ -13,9 +13,9 @@ import java.util.SequencedMap;
 import java.util.function.Function;
 
 /**
- * A hierarchical fair queue of nested parties: a path names one, from the widest to the narrowest. Among parties side by side
- * that one is next whose last turn is longest ago, so each gets as many turns however many of it wait. Within the narrowest
- * the newest is next: when there are too many for all, the oldest have given up already. For one thread.
+ * A hierarchical fair queue of nested parties: a path names one, from the widest to the narrowest. Among siblings, the least
+ * recently served goes next, regardless of how many requests it has queued. Within a leaf the order is LIFO, since under overload
+ * the oldest have already given up. Not thread-safe.
  */
 final class FairQueue<T> {
     /** Parties whose last turn is remembered. */

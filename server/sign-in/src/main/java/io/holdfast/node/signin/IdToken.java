@@ -21,7 +21,7 @@ import java.util.Objects;
 import java.util.Optional;
 
 /**
- * What a provider has said of a person.
+ * The claims that a single sign-on provider has made about a user.
  *
  * @param who the value of the name claim
  * @param key that of the key claim; or empty

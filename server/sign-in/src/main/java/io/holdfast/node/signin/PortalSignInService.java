@@ -88,7 +88,7 @@ public final class PortalSignInService implements PortalSessions {
             this.cookie = cookie;
         }
 
-        /** A node without the record knows no session, and must not say that one has ended. */
+        /** A node without the cluster state knows no session, and must not say that one has ended. */
         private UserSession session() {
             if (sessions.register.mbr().isEmpty()) {
                 throw new ApiException(

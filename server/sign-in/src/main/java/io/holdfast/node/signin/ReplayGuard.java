@@ -20,8 +20,8 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Prevents the reuse of single-use tokens. A mark counts at this node at once, and stays in a file until this node sees it in the
- * record, by which it counts everywhere. Nobody waits for that. While nothing is owed, nothing runs. Thread-safe.
+ * Prevents the reuse of single-use tokens. A mark takes effect locally at once, and is kept in a file until it appears in the
+ * cluster state, where it applies to all nodes. Replication is asynchronous, and idle when nothing is pending. Thread-safe.
  */
 final class ReplayGuard implements AutoCloseable {
     private static final Logger LOG = LoggerFactory.getLogger(ReplayGuard.class);
@@ -101,7 +101,7 @@ final class ReplayGuard implements AutoCloseable {
         }
     }
 
-    /** One try to bring into the record what is owed. */
+    /** One try to bring into the cluster state what is owed. */
     void tell() {
         forgetWhatIsKnown();
         owed.forEach((account, marks) -> {

@@ -38,9 +38,9 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Turns cookies and API tokens into {@link UserSession}s. A cookie is a sealed note with the account's opener, so any node can open the account for its
- * bearer, and none without. What was opened stays in memory until a few minutes after its last use; each request costs one AES-GCM and some look-ups
- * in the record, which say whether it still counts. Thread-safe.
+ * Resolves cookies and API tokens to {@link UserSession}s. A cookie holds the account's opener key, encrypted, so any node can
+ * decrypt the account with it and none without. Decrypted accounts stay in memory until a few minutes after their last use. Each
+ * request costs one AES-GCM operation and a few validity lookups in the cluster state. Thread-safe.
  */
 public final class SessionManager implements AutoCloseable {
     /** How long a session lasts: a long night. */

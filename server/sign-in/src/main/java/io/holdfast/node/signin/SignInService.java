@@ -44,7 +44,7 @@ public final class SignInService {
     /** By account: only who has its password can add to them. */
     private final FailedAttemptCounter codes = new FailedAttemptCounter(SignInThrottle.FREE);
 
-    /** How far somebody has come. */
+    /** The result of a sign-in step. */
     public sealed interface Step {}
 
     /**

@@ -14,8 +14,8 @@ import java.util.stream.Collectors;
 import java.util.stream.IntStream;
 
 /**
- * Throttles password guessing without slowing other users. Wrong tries count against where they come from, never against a name alone:
- * else a stranger could lock the operator out on the day of a disaster.
+ * Throttles password guessing without slowing other users. Failures count against their origin, never against a name alone;
+ * otherwise an attacker could lock the operator out during a disaster.
  *
  * <p>One password is hashed at a time, which bounds memory and processor. Known browsers take turns with all others, and those by
  * network and then by address; a right password does not count as a turn. Thread-safe; blocks.

@@ -33,7 +33,7 @@ import java.util.concurrent.Semaphore;
  * it is kept, so nothing else depends on it. Thread-safe; blocks.
  */
 public final class SingleSignOn {
-    /** For how long somebody may be at the provider. */
+    /** How long a user may take at the provider. */
     public static final Duration AWAY = Duration.ofMinutes(15);
 
     private static final String TRIP = "trip to ";

@@ -15,7 +15,7 @@ public record UsedTokenMarks(Map<String, Long> ends) {
     /** Nothing is used up. */
     public static final UsedTokenMarks NONE = new UsedTokenMarks(Map.of());
 
-    /** The most that the record keeps of one account. */
+    /** The most that the cluster state keeps of one account. */
     public static final int MOST = 500;
 
     /** The end of the mark of a spare code. */

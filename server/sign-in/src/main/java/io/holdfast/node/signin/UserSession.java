@@ -15,7 +15,7 @@ import java.nio.file.Path;
 import java.time.Instant;
 import java.util.function.Supplier;
 
-/** A person who is signed in, or a token in use: the opened account. It is in memory alone. Thread-safe. */
+/** The decrypted account of a signed-in user or an API token in use. Held only in memory. Thread-safe. */
 public final class UserSession {
     final UserAccount account;
     final AccountSecrets wallet;

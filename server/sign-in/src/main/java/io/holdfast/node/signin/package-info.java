@@ -1,7 +1,7 @@
 /**
- * Who is at the console (ADR 18). {@link io.holdfast.node.signin.SignInService} turns a password, a code, a link or a provider's word into a
- * session; {@link io.holdfast.node.signin.SessionManager} turns its cookie, or an API token, into an operator's folder in memory. Both read this
- * node's copy of the record, through the {@link io.holdfast.node.signin.AccountStore}, and need no other node.
+ * User authentication (ADR 18). {@link io.holdfast.node.signin.SignInService} exchanges a password, code, link or single sign-on
+ * for a session; {@link io.holdfast.node.signin.SessionManager} resolves a cookie or API token to in-memory operator credentials.
+ * Both read the local cluster state through {@link io.holdfast.node.signin.AccountStore} and need no other node.
  */
 @NullMarked
 package io.holdfast.node.signin;

@@ -7,15 +7,14 @@ import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 
 /**
- * One storage's node in its pool's compute grid, which runs queries where the data is. It keeps nothing and decides
- * nothing. Who belongs to it the record says; who is not {@link #present} has not answered, and that is all it means.
- * Thread-safe.
+ * One storage's node in its pool's compute grid, which runs queries where the data is. It is stateless and makes no decisions. The
+ * cluster state defines membership; a member that is not {@link #present} has merely not responded. Thread-safe.
  */
 public interface ComputeGrid extends AutoCloseable {
     /** Where members find each other. They send questions to the next port. */
     int PORT = 9874;
 
-    /** Of a question, and of an answer. */
+    /** The maximum size of a request or response. */
     int MAX_BYTES = 4 << 20;
 
     /** What a member answers with. */

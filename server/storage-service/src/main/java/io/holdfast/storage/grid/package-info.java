@@ -1,6 +1,6 @@
 /**
- * What the members of a pool want of a grid, without a word of Ignite. The module {@code site-grid} fills it; a process that
- * has no pool never loads that one.
+ * The compute grid interface for pool members, independent of Ignite. The module {@code site-grid} implements it and is loaded only
+ * by processes that have a pool.
  */
 @NullMarked
 package io.holdfast.storage.grid;

@@ -14,8 +14,8 @@ import java.util.concurrent.locks.Lock;
 import java.util.concurrent.locks.ReentrantLock;
 
 /**
- * What one client may take of a storage, in all its sessions: a quarter of each {@link Kind}, and space by the rule of
- * {@link FreeSpace}. Nodes and storages have a budget, too, which ends only where the storage's own limit does. See ADR 35.
+ * One client's resource budget at a storage service, across all its sessions: a quarter of each {@link Kind}, and space by the
+ * {@link FreeSpace} rule. Nodes and storages have a budget, too, which ends only where the storage's own limit does. See ADR 35.
  *
  * <p>Call {@link #tryAcquire} before a resource is used, or {@link #charge} where the amount is known only afterwards, and
  * {@link #release} when the use ends. Space is not released, but forgotten after {@value SlidingDailySum#DAYS} days; server time comes
@@ -56,7 +56,7 @@ public final class ClientBudget implements FrameRepairer.Budget {
         }
     }
 
-    /** Work that may read millions of nodes, of which a client has one of each kind under way. */
+    /** Work that may read millions of nodes, of which a client has one of each kind in progress. */
     enum Exclusive {
         WALK,
         POOL_COMMIT,

@@ -13,9 +13,8 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Wraps a store, and redacts its errors before an agent sees them. The store's own words name folder, bucket, pack and offset, and so tell
- * where the cluster keeps its data. They go into the storage's log; the agent learns what
- * kind of failure it was, and of which chunk.
+ * Wraps a store, and redacts its errors before an agent sees them. The original messages reveal folders, buckets, packs and
+ * offsets, so they go only to the storage's log. The agent gets the kind of failure and the chunk id.
  */
 final class ErrorRedactor extends ClientFrameScope.ForwardingFrames {
     private static final Logger log = LoggerFactory.getLogger(StorageService.class);

@@ -20,8 +20,8 @@ import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 
 /**
- * One stream of reads: ids come in, frames go out in the same order, each verified by the store. All
- * methods run in the call's own thread, one at a time; frames are read only when the socket takes more.
+ * Serves one read stream: receives ids and returns verified frames in the same order. All methods run in the call's own thread, one
+ * at a time; frames are read only when the socket takes more.
  */
 final class FrameReadHandler implements StreamObserver<ReadRequest> {
     /** Ids in one request. */

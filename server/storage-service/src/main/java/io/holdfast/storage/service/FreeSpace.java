@@ -4,8 +4,8 @@ import com.google.common.math.LongMath;
 import io.holdfast.chunk.ChunkStore;
 
 /**
- * What is free of a disk, in bytes, or of an index, in entries; and the one rule for it: <b>in the last tenth, a client may take
- * half of what is free</b>. That is, it must leave more than it has taken of that tenth within {@value SlidingDailySum#DAYS} days. See ADR 35.
+ * The free space of a disk in bytes, or of an index in entries, and the rule for sharing it: <b>in the last tenth, a client may take half
+ * of what is free</b>. That is, it must leave more than it has taken of that tenth within {@value SlidingDailySum#DAYS} days. See ADR 35.
  */
 public record FreeSpace(long free, long total) {
     /** A store's disk, without the reserve of its node, or its index. */

@@ -59,7 +59,7 @@ public final class GcClient {
         this.contexts = contexts;
     }
 
-    /** How an order ended; empty while it is under way. */
+    /** How an order ended; empty while it is in progress. */
     public record Work(UUID run, String outcome, List<String> reasons, long frames, long bytes) {
         /** Copies the list. */
         public Work {
@@ -138,7 +138,7 @@ public final class GcClient {
                 .toList();
     }
 
-    /** Orders a mark. @return how it ended; empty when it is under way */
+    /** Orders a mark. @return how it ended; empty when it is in progress */
     public Optional<Work> mark(
             UUID run, GcOrder order, Collection<ChunkId> expired, EndedJobs ended)
             throws RemoteException {
@@ -155,7 +155,7 @@ public final class GcClient {
         return read(() -> Work.of(reply.getWork()));
     }
 
-    /** Orders a sweep. @return how it ended; empty when it is under way */
+    /** Orders a sweep. @return how it ended; empty when it is in progress */
     public Optional<Work> sweep(UUID run, GcOrder order, GcStanding standing)
             throws RemoteException {
         SweepRequest request =
@@ -173,7 +173,7 @@ public final class GcClient {
      * Has the storage read itself through, or says how far it is.
      *
      * @param pieces at most 1,000 PIECE frames; none: the whole store
-     * @param heals whether what is hurt is put back from the other site
+     * @param heals whether what is damaged is put back from the other site
      */
     public StoreVerifier.Progress verify(UUID run, List<ChunkId> pieces, boolean heals)
             throws RemoteException {

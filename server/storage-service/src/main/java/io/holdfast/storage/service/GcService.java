@@ -66,9 +66,9 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * The gRPC service Collector over a store. An order runs in a thread of its own, one at a time; a lower
- * epoch is refused, durably (G7). To what the leader says of this site the storage adds what its own
- * node knows, so that a leader that has not heard of it yet deletes nothing. Thread-safe.
+ * The gRPC service Collector over a store. An order runs in a thread of its own, one at a time; a lower epoch is refused, durably
+ * (G7). The leader's facts about this site are combined with the local node's, so a leader with stale information deletes nothing.
+ * Thread-safe.
  */
 public final class GcService extends CollectorGrpc.CollectorImplBase implements AutoCloseable {
     /** The roles to serve this to. */
@@ -537,7 +537,7 @@ public final class GcService extends CollectorGrpc.CollectorImplBase implements 
         replies.onCompleted();
     }
 
-    /** Takes no more orders, and gives the one under way a moment to end. The store stays open. */
+    /** Takes no more orders, and gives the one in progress a moment to end. The store stays open. */
     @Override
     public void close() {
         Running now;

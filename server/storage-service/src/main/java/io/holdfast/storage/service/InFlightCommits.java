@@ -15,8 +15,8 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * The commits that a storage has under way, at most one of each piece. A client can make a manifest whose proof takes longer than
- * the other site waits. That proof goes on; another one for each new request would slow it down until it never ends. Thread-safe.
+ * Deduplicates running commits, to at most one per piece. A client can craft a manifest whose verification outlasts the other
+ * site's timeout. Verification then continues; restarting it for each retry would keep it from ever finishing. Thread-safe.
  */
 final class InFlightCommits {
     private static final Logger log = LoggerFactory.getLogger(StorageService.class);
@@ -30,7 +30,7 @@ final class InFlightCommits {
     /**
      * Makes a piece, or answers what it lacks.
      *
-     * @throws io.grpc.StatusRuntimeException UNAVAILABLE while that is under way
+     * @throws io.grpc.StatusRuntimeException UNAVAILABLE while that is in progress
      */
     List<ChunkId> commit(SessionScopedStore store, byte[] pieceFrame) throws IOException {
         return alone(Frame.id(pieceFrame), () -> prove(store, pieceFrame));

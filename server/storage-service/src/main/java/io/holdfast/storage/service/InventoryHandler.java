@@ -9,7 +9,7 @@ import io.holdfast.transport.wire.WireCodec;
 import java.io.IOException;
 import java.util.ArrayDeque;
 
-/** One inventory: walks the log in batches, only as fast as the caller reads. */
+/** Streams a store's inventory: walks the log in batches, only as fast as the caller reads. */
 final class InventoryHandler {
     private static final int BATCH = 1024;
 

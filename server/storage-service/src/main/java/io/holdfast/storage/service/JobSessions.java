@@ -6,8 +6,8 @@ import java.util.Set;
 import java.util.UUID;
 
 /**
- * The jobs for which a storage has sessions open. The leader, who knows which jobs are over, ends those: an agent
- * that keeps one open would keep everybody's garbage. Thread-safe.
+ * The jobs for which a storage has sessions open. The leader closes those of finished jobs, since an open session would block
+ * garbage collection for all clients. Thread-safe.
  */
 public interface JobSessions {
     /** Their ids. */

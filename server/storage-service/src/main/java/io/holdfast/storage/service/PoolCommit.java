@@ -29,10 +29,9 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * One commit in a pool, at the member that was asked. Every member that the sender has not left out proves its share, in the
- * view of the sender's session there. Only then, and if all these sessions are still open, any of them keeps the PIECE frame.
- * So a PIECE at one member means, as in a
- * single store, that the piece was whole; and no client can have a piece completed by what others have stored.
+ * Coordinates a pool commit at the member that received it. Each member not excluded by the sender verifies its share, within the
+ * sender's session. Only then, and only if all those sessions are still open, is the PIECE frame stored. So a PIECE at any member
+ * implies that the piece was complete, and no client can complete a piece with others' data.
  */
 final class PoolCommit {
     private static final Logger log = LoggerFactory.getLogger(StorageService.class);
@@ -163,7 +162,7 @@ final class PoolCommit {
         }
     }
 
-    /** Only members of the pool that this storage's own record has: the sender's map may be old, or a thief's. */
+    /** Only members of the pool that this storage's own cluster state has: the sender's map may be old, or forged. */
     private ProveShareReply ask(String node, ProveShareRequest asked) throws RemoteException {
         PoolMap.Member member =
                 seat.pool()

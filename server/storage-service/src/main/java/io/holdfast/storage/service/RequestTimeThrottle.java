@@ -18,7 +18,7 @@ import java.util.function.LongConsumer;
  * @param pause returns after so many nanoseconds
  */
 record RequestTimeThrottle(ClientBudgets budgets, SecurityAlarms alarms, LongConsumer pause) {
-    /** The most that one call is charged: an honest manifest may take an hour to walk, but not again and again. */
+    /** The most that one call is charged: an honest manifest may take an hour to walk, but not repeatedly. */
     private static final long LONGEST_CALL_NANOS = TimeUnit.SECONDS.toNanos(30);
 
     /** Below an agent's time-out. */

@@ -115,7 +115,7 @@ final class SessionRegistry {
             }
         }
 
-        /** Answers a question that may read millions of nodes; a client has one such under way. */
+        /** Answers a question that may read millions of nodes; a client has one such in progress. */
         <B> B walk(StorageService.Call<B> question) throws IOException {
             return budget.exclusively(Exclusive.WALK, question);
         }
@@ -225,7 +225,7 @@ final class SessionRegistry {
     /**
      * A session that is over.
      *
-     * @param uses calls that were under way at its end, and may be still
+     * @param uses calls that were in progress at its end, and may be still
      * @param rounds in which it is released again, once these have ended
      */
     private record Ended(AtomicInteger uses, int rounds) {
@@ -482,9 +482,8 @@ final class SessionRegistry {
     }
 
     /**
-     * Ends those that nobody has used for too long, or that replicate for too long. Releases those that
-     * ended lately once more: a call that was under way at their end may have pinned something since, however
-     * long it goes on.
+     * Ends those that nobody has used for too long, or that replicate for too long. Releases those that ended lately once more: a
+     * call that was in progress at their end may have pinned something since, however long it goes on.
      */
     void expire() {
         for (UUID id : List.copyOf(ended.keySet())) {

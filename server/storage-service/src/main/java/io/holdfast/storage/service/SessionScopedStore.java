@@ -19,7 +19,7 @@ import java.util.concurrent.locks.Lock;
 import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
-/** A storage's store as one session may use it. Thread-safe. */
+/** A view of a store, restricted to what one session may access. Thread-safe. */
 interface SessionScopedStore {
     /** Which of these pieces the session knows from now on; see {@link ClientFrameScope#add}. */
     BitSet know(List<ChunkId> pieces) throws IOException;

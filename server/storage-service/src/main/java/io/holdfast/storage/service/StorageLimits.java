@@ -5,7 +5,7 @@ import java.time.Duration;
 import java.util.concurrent.TimeUnit;
 
 /**
- * How much a storage has of each {@link Kind}.
+ * A storage service's limit for each resource {@link Kind}.
  *
  * @param sessions open sessions; one more is answered UNAVAILABLE
  * @param sessionIdle after which an unused session is closed and its pins go

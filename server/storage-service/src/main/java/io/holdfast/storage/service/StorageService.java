@@ -222,7 +222,7 @@ public final class StorageService implements BindableService, JobSessions, AutoC
         var _ = sweeper.scheduleWithFixedDelay(buffers::clear, 1, 1, TimeUnit.MINUTES);
     }
 
-    /** Keeps in a file what clients and jobs have sent, and begins with what that says; before it is served. */
+    /** Persists clients' and jobs' upload totals in a file, and loads them from it. Call before serving. */
     public void remembersIn(Path file) {
         BudgetFile sent = new BudgetFile(file, sessions);
         sent.load();
@@ -254,7 +254,7 @@ public final class StorageService implements BindableService, JobSessions, AutoC
         return sessions.endJobs(jobs);
     }
 
-    /** Says who knows whether this storage is a member of a pool; before it is served. */
+    /** Sets the source of this storage's pool assignment. Call before serving. */
     public void joins(PoolAssignment seat) {
         commits.joins(seat);
     }
@@ -312,7 +312,7 @@ public final class StorageService implements BindableService, JobSessions, AutoC
         B answer() throws IOException;
     }
 
-    /** {@link #answer}, in one of the calls that the peer may have under way. */
+    /** {@link #answer}, in one of the calls that the peer may have in progress. */
     private <B> void bounded(StreamObserver<B> replies, Call<B> call) {
         answer(
                 replies,

@@ -18,7 +18,7 @@ import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
 /**
- * Who has access. Pure, once it is made.
+ * The model of the page that lists users, tokens and operators. Pure after construction.
  *
  * @param accounts users and tokens
  * @param operators those with a folder of their own

@@ -13,7 +13,7 @@ import io.micronaut.http.annotation.Get;
 import io.micronaut.http.annotation.Post;
 import java.time.Instant;
 
-/** The own account, and who else has one. */
+/** Serves the pages for the user's own account and for access management. */
 @PageController
 public class AccountPages {
     private final ConsoleAuthenticator auth;

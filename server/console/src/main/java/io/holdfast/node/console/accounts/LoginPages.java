@@ -16,7 +16,7 @@ import io.micronaut.http.annotation.Get;
 import io.micronaut.http.annotation.Post;
 import java.net.InetAddress;
 
-/** Signing in and out. */
+/** Serves the sign-in and sign-out pages. */
 @PageController
 public class LoginPages {
     private static final String TRIP = "__Host-sign-on";

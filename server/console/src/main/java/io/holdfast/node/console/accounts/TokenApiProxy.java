@@ -20,7 +20,7 @@ import io.micronaut.http.annotation.Post;
 import java.nio.charset.StandardCharsets;
 import java.time.Duration;
 
-/** The REST API for scripts with a token. Each request goes on to this node's own REST API, with the token's certificate and signature: there is no second gate. */
+/** Proxies token requests to this node's REST API with the token's certificate and signature, so the same authorization applies. */
 @PageController
 class TokenApiProxy {
     private static final String ALL = ConsoleAuthenticator.API + "{+path}";

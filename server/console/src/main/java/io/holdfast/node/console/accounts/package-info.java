@@ -1,4 +1,4 @@
-/** Signing in, the own account, who has access, and the API for tokens. */
+/** Console pages for sign-in, the user's account and access management, and the API proxy for tokens. */
 @NullMarked
 package io.holdfast.node.console.accounts;
 

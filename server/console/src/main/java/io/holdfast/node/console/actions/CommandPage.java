@@ -47,7 +47,7 @@ public record CommandPage(
                 .anyMatch(i -> i.form() == FormField.Form.SECRET && line.contains(i.option()));
     }
 
-    /** Whether its run stands so. */
+    /** Whether its run is in this state. */
     public boolean is(CommandRun.State state) {
         return outcome != null && outcome.state() == state;
     }

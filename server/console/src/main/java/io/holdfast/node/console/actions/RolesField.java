@@ -5,7 +5,7 @@ import java.util.List;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
-/** The field for a person's roles: a box to tick for each, and a line for those with a scope. Pure. */
+/** The form field for a user's roles: a checkbox for each, and a text input for scoped roles. Pure. */
 public record RolesField(List<String> held) {
     /** Of a field's value, or of all that its boxes and its line have sent. */
     public static RolesField of(List<String> values) {

@@ -1,4 +1,4 @@
-/** Every command as a form, at {@code /do}. A new one needs a line in {@code offers.txt} of the command, and nothing here. */
+/** Serves commands as forms at {@code /do}. To add one, add a line to {@code offers.txt} in the module {@code cli}. */
 @NullMarked
 package io.holdfast.node.console.actions;
 

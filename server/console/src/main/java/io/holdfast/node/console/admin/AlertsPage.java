@@ -9,7 +9,7 @@ import java.util.List;
 import java.util.Optional;
 
 /**
- * What needs somebody, and who is told of it.
+ * The model of the Alerts page: open problems and their recipients.
  *
  * @param routes empty when the person may not see them
  */

@@ -11,7 +11,7 @@ import java.time.temporal.ChronoUnit;
 import java.util.List;
 import java.util.stream.Stream;
 
-/** What the page of the audit log says. */
+/** The model of the audit log page. */
 public record AuditLogPage(Filters asked, AuditApi.AuditPage found) {
     /**
      * The filters, as the address has them; an empty one is not set.

@@ -17,7 +17,7 @@ import java.util.TreeMap;
 import java.util.function.Function;
 
 /**
- * Keys, certificates and invitations; no secret of any.
+ * The model of the page for keys, certificates and invitations. Contains no secrets.
  *
  * @param certificates those in trouble first, then by their end
  * @param keys by name, how many clients each has

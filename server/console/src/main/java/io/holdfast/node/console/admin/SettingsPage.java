@@ -7,9 +7,9 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What holds for the whole cluster.
+ * The model of the cluster settings page.
  *
- * @param fourEyes whether a second person is asked
+ * @param fourEyes whether two-person approval is enabled
  * @param contacts whom to call
  * @param error of the form that was just sent
  */

@@ -1,4 +1,4 @@
-/** The pages for looking after a cluster: audit log, alerts, keys and settings. Each has a pure model with its sentences. */
+/** Administration pages: audit log, alerts, keys and settings. Each has a pure model that supplies its text. */
 @NullMarked
 package io.holdfast.node.console.admin;
 

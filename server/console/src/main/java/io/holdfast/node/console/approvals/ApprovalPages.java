@@ -11,7 +11,7 @@ import io.micronaut.http.annotation.Post;
 import java.util.UUID;
 import java.util.function.Function;
 
-/** The requests that wait for a second person, and each of them. */
+/** Serves the list of approval requests and the page of each. */
 @PageController
 class ApprovalPages {
     @Get("/approvals")

@@ -8,7 +8,7 @@ import java.util.List;
 /**
  * The model of the page that lists approval requests. Pure.
  *
- * @param name of who looks
+ * @param name the viewing user's name
  */
 public record ApprovalQueuePage(ApprovalApi.Approvals all, String name, Rights rights) {
     /** The state in a sentence. */

@@ -10,7 +10,7 @@ import org.jspecify.annotations.Nullable;
 /**
  * The model of the page of one approval request. Pure.
  *
- * @param error why a yes or a no was not taken
+ * @param error why an approval or rejection failed
  */
 public record ApprovalRequestPage(ApprovalApi.Request request, @Nullable ApiException error) {
     static ApprovalRequestPage of(

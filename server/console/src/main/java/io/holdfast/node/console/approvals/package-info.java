@@ -1,4 +1,4 @@
-/** The pages of four eyes: what waits for a second person, and the yes or no. */
+/** Pages for two-person approval: listing, approving and rejecting requests. */
 @NullMarked
 package io.holdfast.node.console.approvals;
 

@@ -9,7 +9,7 @@ import io.micronaut.http.annotation.Post;
 import java.nio.charset.StandardCharsets;
 import java.util.UUID;
 
-/** Jobs, Job, Clients and Client. */
+/** Serves the list and detail pages for jobs and clients. */
 @PageController
 class BackupPages {
     @Get("/jobs")

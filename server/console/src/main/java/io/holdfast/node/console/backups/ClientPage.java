@@ -28,7 +28,7 @@ import java.util.UUID;
 import java.util.function.Supplier;
 
 /**
- * One client.
+ * The model of one client's page.
  *
  * @param history of it alone
  * @param plan when it is backed up next, and how it stands to its targets

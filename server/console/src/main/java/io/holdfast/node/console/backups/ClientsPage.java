@@ -17,7 +17,7 @@ import java.util.Objects;
 import java.util.stream.Collectors;
 
 /**
- * The list of clients, the worst first.
+ * The model of the client list, worst status first.
  *
  * @param resources by name
  */

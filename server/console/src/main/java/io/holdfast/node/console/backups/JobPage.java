@@ -20,7 +20,7 @@ import java.util.stream.Collectors;
 import java.util.stream.IntStream;
 
 /**
- * One job.
+ * The model of one job's page.
  *
  * @param detail its log and identifiers
  * @param may what the person may do with its client

@@ -7,7 +7,7 @@ import io.holdfast.node.console.ConsoleRequest;
 import io.holdfast.web.page.PageFormat;
 import java.time.Duration;
 
-/** The list of jobs. */
+/** The model of the job list. */
 public record JobsPage(ListFilters query, JobSearchApi.Found found) {
     private static final long HOUR_MICROS = 3_600_000_000L;
 

@@ -1,4 +1,4 @@
-/** The pages of jobs and clients. Controllers ask, records decide and find the words, templates show them. */
+/** Pages for jobs and clients. Controllers fetch data, model records derive the text, and templates render it. */
 @NullMarked
 package io.holdfast.node.console.backups;
 

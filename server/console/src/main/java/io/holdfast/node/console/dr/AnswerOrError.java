@@ -5,7 +5,7 @@ import java.util.Optional;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
-/** An answer, or why there is none: a part of a page may fail, and leave the rest. With neither, nobody has asked. */
+/** A result or an error, so that one part of a page can fail alone. Holds neither if nothing was requested. */
 public record AnswerOrError<T>(@Nullable T value, @Nullable ApiException error) {
     static <T> AnswerOrError<T> of(Supplier<T> question) {
         try {

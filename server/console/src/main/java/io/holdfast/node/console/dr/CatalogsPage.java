@@ -8,7 +8,7 @@ import java.util.Map;
 import java.util.stream.Collectors;
 
 /**
- * The page Catalogs. Pure.
+ * The model of the Catalogs page. Pure.
  *
  * @param needs those about catalogs are kept
  */

@@ -9,7 +9,7 @@ import java.util.List;
 import java.util.Objects;
 
 /**
- * The page Cluster. Pure.
+ * The model of the Cluster page. Pure.
  *
  * @param members local's first, the witness last
  * @param needs those about nodes and sites are kept

@@ -19,7 +19,7 @@ import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The page Disaster recovery. Pure.
+ * The model of the Disaster recovery page. Pure.
  *
  * @param ahead what a takeover would meet now
  * @param ledger of the last takeover, where that is of interest
@@ -160,7 +160,7 @@ public record DrPage(
                 || sites.phase() == Phase.MOVING;
     }
 
-    /** Whether something is under way that is worth a look each second. */
+    /** Whether something is in progress that is worth a look each second. */
     public boolean isBusy() {
         return isMoving() || rehearsal.filter(BackgroundTask.Run::running).isPresent();
     }

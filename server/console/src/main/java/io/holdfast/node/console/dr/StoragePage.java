@@ -20,7 +20,7 @@ import java.util.Optional;
 import java.util.Set;
 
 /**
- * The page Storage and collection. Pure.
+ * The model of the page for storage and garbage collection. Pure.
  *
  * @param stores each once, however many devices it serves
  * @param needs those about stores are kept
@@ -91,7 +91,7 @@ public record StoragePage(
                         + "Verified monthly. No errors found.");
     }
 
-    /** Whether something of this kind needs somebody. */
+    /** Whether something of this kind needs attention. */
     public boolean has(String kind) {
         return needs.stream().anyMatch(n -> n.kind().equals(kind));
     }

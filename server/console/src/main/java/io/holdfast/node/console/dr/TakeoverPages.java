@@ -18,7 +18,7 @@ import java.util.List;
 import java.util.Optional;
 import java.util.UUID;
 
-/** Takes over at this node's site. Needs no leader, and nothing of the other site. */
+/** Serves the pages for failing over to this node's site. Needs neither a leader nor the other site. */
 @PageController
 class TakeoverPages {
     private static final Duration LATELY = Duration.ofHours(1);

@@ -1,7 +1,7 @@
 /**
- * The pages about the two sites and what stands there: Disaster recovery, Takeover, Cluster, Storage, Catalogs. A class that ends
- * in {@code Pages} asks the node; one that ends in {@code Page} decides, purely, what is said. What takes longer than a
- * request is an {@link io.holdfast.node.console.dr.BackgroundTask}.
+ * The Disaster recovery, Takeover, Cluster, Storage and Catalogs pages. Classes ending in {@code Pages} are controllers; those
+ * ending in {@code Page} are pure models. Work that outlasts a request runs as a
+ * {@link io.holdfast.node.console.dr.BackgroundTask}.
  */
 @NullMarked
 package io.holdfast.node.console.dr;

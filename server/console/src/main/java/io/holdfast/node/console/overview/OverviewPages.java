@@ -23,7 +23,7 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.function.Supplier;
 
-/** Serves the {@link OverviewPage}. A part that cannot be had is named, and the others are shown. */
+/** Serves the {@link OverviewPage}. Unavailable parts are reported, and the rest is shown. */
 @PageController
 class OverviewPages {
     private static final int RUNNING = 8;

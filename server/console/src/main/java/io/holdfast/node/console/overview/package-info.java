@@ -1,4 +1,4 @@
-/** The first page: whether all is well, in one sentence. */
+/** The console's home page, which summarizes the cluster's health. */
 @NullMarked
 package io.holdfast.node.console.overview;
 

@@ -21,7 +21,7 @@ import java.util.List;
 import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
-/** Fetches the data for the first two restore steps. A silent agent or catalog becomes a part of the page. For one request. */
+/** Fetches the data for the first two restore steps. An unreachable agent or catalog is reported on the page. One per request. */
 record BackupBrowser(ConsoleRequest visit, RestorableClients clients, GrantCache grants) {
 
     FindStep find() {

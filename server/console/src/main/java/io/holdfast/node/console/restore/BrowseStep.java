@@ -15,7 +15,7 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The second step: one path in one backup, and the other times that it can be had from. Pure.
+ * The second restore step: one path in one backup, and its other available versions. Pure.
  *
  * @param path absolute
  * @param via the other client whose agent opens the backup; empty for its own

@@ -12,7 +12,7 @@ import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The first step: a name, and what has it. Pure.
+ * The first restore step: a file name search and its results. Pure.
  *
  * @param client the only one that is searched; empty for all
  * @param found null before a search, and with an error

@@ -16,8 +16,8 @@ import java.util.concurrent.Semaphore;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Grants that people have made with the passphrase, so that they type it once to browse, check and restore. Each is kept in
- * memory for half an hour, for its maker alone, and only its reader's agents can open it. The passphrase is not kept. Thread-safe.
+ * Caches read grants so that a user enters the passphrase once to browse, check and restore. Each stays in memory for half an hour,
+ * for its creator only, and only the reader's agents can decrypt it. The passphrase is not kept. Thread-safe.
  */
 final class GrantCache {
     private record Key(String person, UUID piece, String reader) {}

@@ -21,7 +21,7 @@ import java.time.Duration;
 import java.util.UUID;
 import org.jspecify.annotations.Nullable;
 
-/** The addresses of the Restore page. */
+/** Serves the steps of the Restore page. */
 @PageController
 class RestorePages {
     /** A small job is over by then, so that its next page has the outcome, also without script. */

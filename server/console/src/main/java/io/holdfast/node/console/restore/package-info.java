@@ -1,6 +1,6 @@
 /**
- * The Restore page, in steps: what ({@code FindStep}), when ({@code BrowseStep}), where to ({@code DestinationStep}), a dry run, and the
- * restore ({@code RestoreJobStep}). What was chosen travels in addresses and forms, then in the dry run's job; only grants are kept here.
+ * The restore wizard: {@code FindStep}, {@code BrowseStep}, {@code DestinationStep}, then a dry run and the restore
+ * ({@code web.model.RestoreJobStep}). Selections are kept in URLs, forms and the dry run's job; only grants are cached here.
  */
 @NullMarked
 package io.holdfast.node.console.restore;

@@ -28,7 +28,7 @@ import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A client on its way from being added to its first backup.
+ * A new client's progress towards its first backup.
  *
  * @param agents that at local, and its stand-in at DR if it has one
  * @param ready whether the one at the active site has joined
@@ -65,7 +65,7 @@ public record ClientOnboarding(
     /** The form that comes before. */
     public record Form(CommandForm form, @Nullable ApiException error) {}
 
-    /** An agent has joined when the record has its key, and it has handed its invitation back: then it listens. Pure. */
+    /** An agent has joined when the cluster state has its key, and it has handed its invitation back: then it listens. Pure. */
     static List<Agent> agents(Resource resource, List<String> invitations, List<Line> lines) {
         ClientResource client = ClientResource.of(resource);
         List<Agent> agents = new ArrayList<>();

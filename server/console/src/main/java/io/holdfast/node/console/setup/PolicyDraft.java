@@ -24,7 +24,7 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A policy while somebody edits it, and what saving would do.
+ * A policy being edited, with the impact of saving it.
  *
  * @param was what it has now, by the keys of its form
  * @param changes what was typed in the place of that

@@ -22,7 +22,7 @@ import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 
 /**
- * All policies, and the one that is edited.
+ * The model of the policy list and editor.
  *
  * @param draft absent where there is no policy
  * @param error why saving was not begun

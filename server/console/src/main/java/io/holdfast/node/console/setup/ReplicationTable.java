@@ -29,8 +29,8 @@ import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
 /**
- * The Replication rows with who uses each, found by the resolver that jobs are dialled with. Pure; one look-up for each
- * client, device and catalog.
+ * The Replication rows and the users of each, computed by the same resolver that jobs use. Pure; one look-up for each client,
+ * device and catalog.
  *
  * @param gaps devices and catalogs that could not be dialled at DR
  * @param standIns how many clients have a DR address of their own

@@ -19,7 +19,7 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.stream.Stream;
 
-/** The checklist from an empty cluster to its first DR rehearsal. Nothing is ticked by hand: each step is read from the record. */
+/** The checklist from an empty cluster to its first DR rehearsal. Each step's status is derived from the cluster state. */
 public record SetupChecklist(List<Step> steps) {
     /**
      * One step.

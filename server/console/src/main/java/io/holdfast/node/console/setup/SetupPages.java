@@ -10,7 +10,7 @@ import io.micronaut.http.annotation.Get;
 import io.micronaut.http.annotation.Post;
 import java.time.Duration;
 
-/** First steps, policies and the Replication table. */
+/** Serves the pages for first steps, policies and the Replication table. */
 @PageController
 class SetupPages {
     private final CommandRunner commands;

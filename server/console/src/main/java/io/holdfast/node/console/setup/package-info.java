@@ -1,4 +1,4 @@
-/** The pages that set a cluster up: first steps, policies, and the Replication table. They change it by running commands. */
+/** Setup pages: first steps, policies, and the Replication table. They apply changes by running commands. */
 @NullMarked
 package io.holdfast.node.console.setup;
 
