@@ -19,7 +19,7 @@ import java.util.stream.Collectors;
  * @param id stable when any node resends the same content
  * @param news problems not yet reported to the recipients
  * @param over reported problems that are now resolved
- * @param still number of reported problems that are still open
+ * @param still keys of the problems reported earlier that are not resolved
  * @param whole whether the sender speaks for the cluster, not only for itself
  */
 record AlertMessage(
