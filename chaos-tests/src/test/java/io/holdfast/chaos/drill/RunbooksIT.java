@@ -130,7 +130,7 @@ class RunbooksIT {
         TreeDigest atDr = work("made-at-dr");
         cluster.launch.agent("crit-local");
         cluster.launch.agent("web1-local");
-        page.followUpTo("Bring the clients home");
+        page.followUpTo("Restore the original clients");
         SmallCluster.deleteTree(cluster.source);
         page.follow();
 
@@ -198,7 +198,7 @@ class RunbooksIT {
         protectedBackup();
 
         Runbook page = page("ransomware.md");
-        page.followUpTo("Set the machine up anew");
+        page.followUpTo("Reinstall the client");
         assertThat(cluster.holdfast.say("backup", CLIENT).exit())
                 .as("with the stolen keys")
                 .isNotZero();

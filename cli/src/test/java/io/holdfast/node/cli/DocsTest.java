@@ -108,7 +108,7 @@ class DocsTest {
                 kinds.addAll(all("\"([a-z-]+)\"", first));
             }
         }
-        assertThat(explained("What needs somebody"))
+        assertThat(explained("What needs attention"))
                 .as("docs/messages.md")
                 .hasSameElementsAs(kinds);
     }
