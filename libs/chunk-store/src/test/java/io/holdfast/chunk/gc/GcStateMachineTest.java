@@ -166,7 +166,7 @@ class GcStateMachineTest {
     @Test
     void aMarkThatFailsLeavesNothing() {
         step(new GcEvent.MarkOrdered(at(0, ONE)));
-        assertThat(told(step(new GcEvent.MarkOrdered(at(0, ONE))))).contains("is under way");
+        assertThat(told(step(new GcEvent.MarkOrdered(at(0, ONE))))).contains("is in progress");
         step(new GcEvent.WalkFailed(1));
         assertThat(state.runs()).isEmpty();
         mark(1);
