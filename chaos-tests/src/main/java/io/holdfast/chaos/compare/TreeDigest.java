@@ -1,6 +1,5 @@
 package io.holdfast.chaos.compare;
 
-import io.holdfast.standard.ErrorText;
 import java.io.IOException;
 import java.io.InputStream;
 import java.io.UncheckedIOException;
@@ -158,7 +157,7 @@ public record TreeDigest(SortedMap<String, TreeEntry> entries) {
                     flags = FileFlags.read(bytes);
                 }
             } catch (IOException e) {
-                unread = Optional.of(ErrorText.of(e));
+                unread = Optional.of(String.valueOf(e.getMessage()));
             }
             boolean device =
                     type == TreeEntry.Type.BLOCK_DEVICE || type == TreeEntry.Type.CHARACTER_DEVICE;
@@ -208,7 +207,7 @@ public record TreeDigest(SortedMap<String, TreeEntry> entries) {
                     size += n;
                 }
             } catch (IOException e) {
-                unread = Optional.of(ErrorText.of(e));
+                unread = Optional.of(String.valueOf(e.getMessage()));
             }
             return new TreeEntry(
                     plain.type(),

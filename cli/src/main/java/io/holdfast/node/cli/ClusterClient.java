@@ -1,5 +1,6 @@
 package io.holdfast.node.cli;
 
+import io.holdfast.common.ErrorText;
 import io.holdfast.modeswitch.SiteRole;
 import io.holdfast.node.api.ApiException;
 import io.holdfast.node.api.HealthView;
@@ -9,7 +10,6 @@ import io.holdfast.node.client.RestClient;
 import io.holdfast.node.config.NodeStartHint;
 import io.holdfast.node.init.OperatorContext;
 import io.holdfast.standard.Epoch;
-import io.holdfast.standard.ErrorText;
 import io.holdfast.standard.FormatException;
 import io.holdfast.standard.Site;
 import io.holdfast.transport.auth.TlsIdentity;

@@ -2,6 +2,7 @@ package io.holdfast.node.cli;
 
 import com.fasterxml.jackson.core.JacksonException;
 import com.google.common.base.Throwables;
+import io.holdfast.common.ErrorText;
 import io.holdfast.common.FileAccessCheck;
 import io.holdfast.common.TerminalText;
 import io.holdfast.common.config.ConfigException;
@@ -9,7 +10,6 @@ import io.holdfast.node.api.ApiException;
 import io.holdfast.node.api.ErrorView;
 import io.holdfast.node.api.HealthView;
 import io.holdfast.node.client.ApiJson;
-import io.holdfast.standard.ErrorText;
 import io.holdfast.standard.FormatException;
 import io.holdfast.standard.Release;
 import java.io.IOException;
@@ -89,7 +89,7 @@ public final class HoldfastCommand implements Runnable {
                     JobsCommand.class,
                     JobCommand.class,
                     HistoryCommand.class,
-                    PiecesCommand.class,
+                    BackupsCommand.class,
                     FindCommand.class,
                     LsCommand.class,
                     VersionsCommand.class,

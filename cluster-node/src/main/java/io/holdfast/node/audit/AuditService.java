@@ -1,5 +1,6 @@
 package io.holdfast.node.audit;
 
+import io.holdfast.common.ErrorText;
 import io.holdfast.node.api.ApiException;
 import io.holdfast.node.api.AuditApi;
 import io.holdfast.node.api.AuditView;
@@ -8,7 +9,6 @@ import io.holdfast.node.api.Moment;
 import io.holdfast.replication.state.AuditChain;
 import io.holdfast.standard.AuditEntry;
 import io.holdfast.standard.Deed;
-import io.holdfast.standard.ErrorText;
 import io.holdfast.standard.Letters;
 import io.holdfast.standard.NotedDeed;
 import java.io.IOException;

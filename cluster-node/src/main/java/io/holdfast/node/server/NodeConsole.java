@@ -1,6 +1,7 @@
 package io.holdfast.node.server;
 
 import io.holdfast.common.BindAddress;
+import io.holdfast.common.ErrorText;
 import io.holdfast.node.config.NodeConfig;
 import io.holdfast.node.console.ChangeNotifier;
 import io.holdfast.node.console.ConsoleApp;
@@ -10,7 +11,6 @@ import io.holdfast.replication.raft.RaftListener;
 import io.holdfast.replication.state.ClusterState;
 import io.holdfast.replication.state.StateChangeEvent;
 import io.holdfast.standard.Endpoint;
-import io.holdfast.standard.ErrorText;
 import io.holdfast.transport.tls.TlsMaterial;
 import io.holdfast.web.model.SiteStatusSummary;
 import io.holdfast.web.page.HttpsCertificate;

@@ -2,7 +2,7 @@ package io.holdfast.chunk;
 
 import com.github.luben.zstd.Zstd;
 import com.github.luben.zstd.ZstdException;
-import io.holdfast.standard.ErrorText;
+import io.holdfast.common.ErrorText;
 import java.io.DataInputStream;
 import java.io.DataOutputStream;
 import java.io.EOFException;

@@ -6,7 +6,7 @@ import io.holdfast.agent.piece.PieceReader;
 import io.holdfast.agent.proto.v1.FromChild;
 import io.holdfast.agent.proto.v1.ToChild;
 import io.holdfast.chunk.ChunkId;
-import io.holdfast.standard.ErrorText;
+import io.holdfast.common.ErrorText;
 import io.holdfast.transport.wire.WireCodec;
 import java.io.IOException;
 import java.util.List;

@@ -12,7 +12,7 @@ import io.holdfast.chunk.ChunkId;
 import io.holdfast.chunk.ClientKeys;
 import io.holdfast.chunk.SealedStream;
 import io.holdfast.chunk.StoreException;
-import io.holdfast.standard.ErrorText;
+import io.holdfast.common.ErrorText;
 import io.holdfast.standard.FormatException;
 import io.holdfast.transport.auth.JobTickets;
 import io.holdfast.transport.wire.WireCodec;

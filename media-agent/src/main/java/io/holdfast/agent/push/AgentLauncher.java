@@ -4,7 +4,7 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 
 import io.holdfast.agent.packages.PackageManifest;
 import io.holdfast.agent.push.InstalledPackages.Unpacked;
-import io.holdfast.standard.ErrorText;
+import io.holdfast.common.ErrorText;
 import io.holdfast.standard.Release;
 import java.io.BufferedReader;
 import java.io.IOException;

@@ -17,7 +17,7 @@ import io.holdfast.agent.proto.v1.WriteSettingsRequest;
 import io.holdfast.chunk.ClientKeys;
 import io.holdfast.chunk.WrongKey;
 import io.holdfast.common.DurableFile;
-import io.holdfast.standard.ErrorText;
+import io.holdfast.common.ErrorText;
 import io.holdfast.standard.FormatException;
 import io.holdfast.standard.Json;
 import io.holdfast.standard.JsonView;

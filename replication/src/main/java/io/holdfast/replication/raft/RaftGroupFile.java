@@ -1,8 +1,8 @@
 package io.holdfast.replication.raft;
 
 import io.holdfast.common.DurableFile;
+import io.holdfast.common.ErrorText;
 import io.holdfast.replication.proto.site.v1.LineageSpec;
-import io.holdfast.standard.ErrorText;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;

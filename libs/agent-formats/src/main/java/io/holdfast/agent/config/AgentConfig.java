@@ -1,8 +1,8 @@
 package io.holdfast.agent.config;
 
+import io.holdfast.common.ErrorText;
 import io.holdfast.common.FileAccessCheck;
 import io.holdfast.standard.Endpoint;
-import io.holdfast.standard.ErrorText;
 import io.holdfast.standard.FormatException;
 import io.holdfast.standard.Json;
 import io.holdfast.standard.JsonView;

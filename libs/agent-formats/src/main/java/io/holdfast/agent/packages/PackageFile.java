@@ -3,8 +3,8 @@ package io.holdfast.agent.packages;
 import static java.nio.charset.StandardCharsets.UTF_8;
 
 import io.holdfast.common.DurableFile;
+import io.holdfast.common.ErrorText;
 import io.holdfast.common.LogSanitizer;
-import io.holdfast.standard.ErrorText;
 import io.holdfast.transport.join.JoinToken;
 import io.holdfast.transport.pki.Pem;
 import java.io.ByteArrayOutputStream;

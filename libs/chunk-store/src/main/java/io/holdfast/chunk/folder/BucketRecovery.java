@@ -6,7 +6,7 @@ import io.holdfast.chunk.bucket.Bucket.Item;
 import io.holdfast.chunk.bucket.BucketSettings;
 import io.holdfast.chunk.folder.BucketObjectKey.Kind;
 import io.holdfast.chunk.folder.PackLocationMap.ObjectVersion;
-import io.holdfast.standard.ErrorText;
+import io.holdfast.common.ErrorText;
 import java.io.FileOutputStream;
 import java.io.IOException;
 import java.io.RandomAccessFile;

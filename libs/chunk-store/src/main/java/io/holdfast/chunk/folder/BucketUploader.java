@@ -8,7 +8,7 @@ import io.holdfast.chunk.bucket.BucketSyncStatus;
 import io.holdfast.chunk.folder.BucketObjectKey.Kind;
 import io.holdfast.chunk.folder.PackBackend.ByteRange;
 import io.holdfast.chunk.folder.PackLocationMap.ObjectVersion;
-import io.holdfast.standard.ErrorText;
+import io.holdfast.common.ErrorText;
 import java.io.IOException;
 import java.nio.file.FileStore;
 import java.nio.file.Files;

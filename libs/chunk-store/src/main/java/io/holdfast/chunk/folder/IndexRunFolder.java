@@ -1,7 +1,7 @@
 package io.holdfast.chunk.folder;
 
 import io.holdfast.chunk.folder.IndexRunFile.Listing;
-import io.holdfast.standard.ErrorText;
+import io.holdfast.common.ErrorText;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;

@@ -5,7 +5,7 @@ import io.holdfast.chunk.folder.FrameTable.CorruptTable;
 import io.holdfast.chunk.folder.FrameTable.IdWords;
 import io.holdfast.chunk.folder.FrameTable.Row;
 import io.holdfast.chunk.folder.IndexRunFile.Listing;
-import io.holdfast.standard.ErrorText;
+import io.holdfast.common.ErrorText;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.security.SecureRandom;

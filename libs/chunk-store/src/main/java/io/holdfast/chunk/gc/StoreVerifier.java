@@ -9,7 +9,7 @@ import io.holdfast.chunk.FrameRepairer;
 import io.holdfast.chunk.LogPosition;
 import io.holdfast.chunk.MarkQueue;
 import io.holdfast.chunk.StoreException;
-import io.holdfast.standard.ErrorText;
+import io.holdfast.common.ErrorText;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.ArrayList;

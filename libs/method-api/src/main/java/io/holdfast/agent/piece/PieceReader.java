@@ -10,7 +10,7 @@ import io.holdfast.chunk.PieceHeader;
 import io.holdfast.chunk.Reference;
 import io.holdfast.chunk.StoreException;
 import io.holdfast.chunk.WrongKey;
-import io.holdfast.standard.ErrorText;
+import io.holdfast.common.ErrorText;
 import io.holdfast.transport.wire.RemoteException;
 import java.io.IOException;
 import java.util.ArrayList;

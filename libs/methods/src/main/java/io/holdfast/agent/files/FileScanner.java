@@ -4,7 +4,7 @@ import io.holdfast.agent.piece.JobMonitor;
 import io.holdfast.chunk.FileAttributes;
 import io.holdfast.chunk.ManifestEntry;
 import io.holdfast.chunk.Timestamp;
-import io.holdfast.standard.ErrorText;
+import io.holdfast.common.ErrorText;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.AccessDeniedException;

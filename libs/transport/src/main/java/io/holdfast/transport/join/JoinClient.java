@@ -1,9 +1,9 @@
 package io.holdfast.transport.join;
 
 import io.holdfast.common.DurableFile;
+import io.holdfast.common.ErrorText;
 import io.holdfast.common.LogSanitizer;
 import io.holdfast.standard.Endpoint;
-import io.holdfast.standard.ErrorText;
 import io.holdfast.standard.Json;
 import io.holdfast.standard.JsonView;
 import io.holdfast.transport.pki.EcKeys;

@@ -1,7 +1,7 @@
 package io.holdfast.transport.pki;
 
 import io.holdfast.common.DurableFile;
-import io.holdfast.standard.ErrorText;
+import io.holdfast.common.ErrorText;
 import io.holdfast.standard.FormatException;
 import io.holdfast.standard.TextFiles;
 import java.io.ByteArrayInputStream;

@@ -1,6 +1,6 @@
 package io.holdfast.web.page;
 
-import io.holdfast.standard.ErrorText;
+import io.holdfast.common.ErrorText;
 import io.holdfast.transport.pki.Pem;
 import io.holdfast.transport.tls.TlsMaterial;
 import io.micronaut.context.annotation.Replaces;

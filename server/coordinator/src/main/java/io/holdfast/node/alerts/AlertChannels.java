@@ -1,9 +1,9 @@
 package io.holdfast.node.alerts;
 
 import io.holdfast.agent.stream.HookRunner;
+import io.holdfast.common.ErrorText;
 import io.holdfast.node.init.AlertSecret;
 import io.holdfast.standard.AlertResource;
-import io.holdfast.standard.ErrorText;
 import io.holdfast.standard.FormatException;
 import io.holdfast.standard.Json;
 import io.holdfast.standard.Resource;

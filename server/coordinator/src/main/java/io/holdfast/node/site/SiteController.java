@@ -1,5 +1,6 @@
 package io.holdfast.node.site;
 
+import io.holdfast.common.ErrorText;
 import io.holdfast.modeswitch.EpochChangeKind;
 import io.holdfast.modeswitch.ReplicationState;
 import io.holdfast.modeswitch.SiteConfig;
@@ -24,7 +25,6 @@ import io.holdfast.replication.raft.SubmitException;
 import io.holdfast.replication.site.NodeDescription;
 import io.holdfast.replication.site.SiteAckSender;
 import io.holdfast.standard.Epoch;
-import io.holdfast.standard.ErrorText;
 import io.holdfast.standard.Site;
 import io.holdfast.transport.epoch.EpochGuard;
 import io.holdfast.transport.epoch.StaleEpochException;

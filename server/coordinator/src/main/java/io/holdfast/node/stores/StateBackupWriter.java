@@ -1,5 +1,6 @@
 package io.holdfast.node.stores;
 
+import io.holdfast.common.ErrorText;
 import io.holdfast.node.config.NodeConfig;
 import io.holdfast.node.config.NodeStoreBinding;
 import io.holdfast.node.config.NodeYamlEditor;
@@ -10,7 +11,6 @@ import io.holdfast.replication.raft.SubmitException;
 import io.holdfast.replication.state.ClusterState;
 import io.holdfast.replication.state.LogTail;
 import io.holdfast.standard.Epoch;
-import io.holdfast.standard.ErrorText;
 import io.holdfast.standard.TextFiles;
 import java.io.IOException;
 import java.nio.file.Files;

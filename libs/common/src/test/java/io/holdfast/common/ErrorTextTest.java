@@ -1,4 +1,4 @@
-package io.holdfast.standard;
+package io.holdfast.common;
 
 import static org.assertj.core.api.Assertions.assertThat;
 

@@ -1,4 +1,4 @@
-package io.holdfast.standard;
+package io.holdfast.common;
 
 import java.io.EOFException;
 import java.net.UnknownHostException;

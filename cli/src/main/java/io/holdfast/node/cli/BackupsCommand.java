@@ -18,7 +18,7 @@ import picocli.CommandLine.Option;
         aliases = "pieces",
         description = "List the backups that can be restored, newest first.",
         footer = {"", "Example: holdfast backups --client crit"})
-final class PiecesCommand extends ApiCommand {
+final class BackupsCommand extends ApiCommand {
     @Option(names = "--client", paramLabel = "CLIENT", description = "Only this client's.")
     private @Nullable String client;
 
