@@ -231,7 +231,7 @@
           <artifactId>maven-compiler-plugin</artifactId>
           <version>3.14.1</version>
           <configuration>
-            <fork>true</fork>
+            <!-- Runs inside Maven (.mvn/jvm.config) when that is on a JDK 25; else it is forked, with the -J options. -->
             <release>${java.release}</release>
             <failOnWarning>true</failOnWarning>
             <parameters>true</parameters>
