@@ -1,11 +1,11 @@
 package io.holdfast.common;
 
+import io.holdfast.standard.Letters;
 import java.io.EOFException;
 import java.net.UnknownHostException;
 import java.nio.file.AccessDeniedException;
 import java.nio.file.FileSystemException;
 import java.nio.file.NoSuchFileException;
-import java.util.Locale;
 import java.util.regex.Pattern;
 
 /** Turns an exception into a message for users, without Java class names or Netty's system calls. */
@@ -47,7 +47,7 @@ public final class ErrorText {
                             .replace(
                                     " Exception",
                                     thrown instanceof FileSystemException ? "" : " error")
-                            .toLowerCase(Locale.ROOT);
+                            .transform(Letters::lower);
         };
     }
 }

@@ -268,7 +268,8 @@ class FolderExplainTest {
         disk.replacements = 2; // the index of the tail, and the same without what goes
         assertThatThrownBy(() -> sweep()).isInstanceOf(IOException.class);
         for (int life = 0; life < 2; life++) {
-            assertThat(bytes(explain(), Outcome.DELETED, "interrupted sweep")).isEqualTo(records(going));
+            assertThat(bytes(explain(), Outcome.DELETED, "interrupted sweep"))
+                    .isEqualTo(records(going));
             store.abandon();
             disk.replacements = Integer.MAX_VALUE;
             open(ONE_PACK);
