@@ -283,8 +283,7 @@ final class PromotePhase {
                 + String.join(", ", d.attempt.orElseThrow().promises())
                 + ") "
                 + (logs.isEmpty() ? "none" : "only " + String.join(", ", new TreeSet<>(logs)))
-                + " can give its log: something that was PROTECTED"
-                + " could be missing. Start or repair the other members";
+                + " can give its log: something that was PROTECTED could be missing. Start or repair the other members";
     }
 
     static void lineageOpen(SiteStateBuilder d, SiteEvent.LineageOpen e) {

@@ -70,7 +70,7 @@ class PushIT {
                         + source);
         byte[] bytes = Files.readAllBytes(file);
         Path cut = Files.write(temp.resolve("cut.run"), Arrays.copyOf(bytes, bytes.length - 1));
-        assertThat(installation.paste("sh " + cut, "db1", 1)).contains("was changed or cut");
+        assertThat(installation.paste("sh " + cut, "db1", 1)).contains("was changed or truncated");
         assertThat(installation.paste(file.toString(), "db1", 0)).contains("client db1 has joined");
         installation.paste(file.toString(), "thief", 3);
         says(0, "backup db1");

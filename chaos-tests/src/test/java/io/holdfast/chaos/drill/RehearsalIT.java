@@ -345,10 +345,7 @@ class RehearsalIT {
         assertThat(holdfast.rehearsal(report.id())).isEqualTo(report);
         assertThat(cluster.says(0, "rehearse", "list")).contains(report.id().toString(), "PASSED");
         assertThat(cluster.says(0, "rehearse", "show", report.id().toString()))
-                .contains(
-                        "REHEARSAL PASSED",
-                        report.id().toString(),
-                        "production stays in " + report.productionEpoch() + ", untouched");
+                .contains("REHEARSAL PASSED", report.id().toString(), "production: untouched");
         // The record has it at DR too: that is where it is read in earnest.
         assertThat(holdfast.asking("d1").rehearsals()).containsExactly(report);
     }

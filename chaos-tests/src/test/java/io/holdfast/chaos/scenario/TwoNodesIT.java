@@ -459,7 +459,7 @@ class TwoNodesIT {
         assertThat(stopped.state()).isEqualTo(JobView.State.CHECKPOINTED);
         assertThat(stopped.message())
                 .startsWith("Checkpointed by the switchover to dr")
-                .endsWith("Goes on at dr as job " + stopped.continuedBy());
+                .endsWith("Continues at dr as job " + stopped.continuedBy());
         assertThat(fixture.holdfast.pieces())
                 .extracting(PieceView::piece)
                 .as("nothing half done is shown")

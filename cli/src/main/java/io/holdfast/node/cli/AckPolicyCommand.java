@@ -13,9 +13,8 @@ import picocli.CommandLine.Parameters;
         name = "ack-policy",
         description = {
             "Show or set what happens to a write that the other site does not acknowledge.",
-            "availability: it succeeds, marked UNPROTECTED. protection: it"
-                    + " is refused, and so are backups whose policy needs the other"
-                    + " site; a write that was in progress ends with an unknown outcome.",
+            "availability: it succeeds, marked UNPROTECTED. protection: it is refused, and so are backups whose policy"
+                    + " needs the other site; a write that was in progress ends with an unknown outcome.",
             "Applies to the whole cluster. Commands that handle a site loss are never refused;"
                     + " after a failover, protection is suspended until both sites are in sync again."
         },

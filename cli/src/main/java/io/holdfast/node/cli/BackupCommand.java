@@ -13,8 +13,7 @@ import picocli.CommandLine.Parameters;
 @Command(
         name = "backup",
         description = {
-            "Back up a client now. Waits until the backup is green:"
-                    + " it has reached the level that its policy requires.",
+            "Back up a client now. Waits until the backup is green: it has reached the level that its policy requires.",
             "Does not wait for an unreachable site. Exit code 4: complete but not"
                     + " green yet; replication continues. Check later: holdfast jobs ID."
         },

@@ -309,8 +309,7 @@ record BackupSelector(PieceView piece, String path, Optional<PieceView> passedOv
             throw new CliException(
                     ExitCode.USAGE,
                     "A path to include is empty.",
-                    "Give a path, or omit the option to restore"
-                            + " everything. Is a variable in your script unset?");
+                    "Give a path, or omit the option to restore everything. Is a variable in your script unset?");
         }
         String below = name.startsWith("/") ? below(piece.root(), name).orElse(name) : name;
         if (path.isEmpty() || ClientResource.isIn("/" + below, "/" + path)) {

@@ -13,8 +13,7 @@ import picocli.CommandLine.Option;
         description = {
             "Free unused space in every store now. Expires what is due, marks unreferenced data,"
                     + " and deletes data marked twice, a grace period apart. Also runs automatically.",
-            "With --dry-run nothing changes: it shows, per"
-                    + " store, what would be kept or deleted and why."
+            "With --dry-run nothing changes: it shows, per store, what would be kept or deleted and why."
         },
         subcommands = {GcCommand.Status.class},
         footer = {"", "Example: holdfast gc --dry-run"})

@@ -78,8 +78,7 @@ final class HoldCommand {
             name = "release",
             description = {
                 "Release a hold, so that its backups can expire again.",
-                "Takes effect after a week (undeleteSeconds in"
-                        + " node.yml); until then: holdfast undelete HOLD."
+                "Takes effect after a week (undeleteSeconds in node.yml); until then: holdfast undelete HOLD."
             },
             footer = {
                 "",

@@ -49,9 +49,8 @@ import picocli.CommandLine.Spec;
         footer = {
             "",
             "Commands that contact a cluster take --context FILE and --json. Add --verbose for internal details.",
-            "Exit codes: 0 done, 1 failed, 2 usage, 3 refused by mode or policy,"
-                    + " 4 outcome unknown, or a backup that is not green yet, 5 (status)"
-                    + " something needs attention, 6 done, but some items were skipped.",
+            "Exit codes: 0 done, 1 failed, 2 usage, 3 refused by mode or policy, 4 outcome unknown, or a backup that"
+                    + " is not green yet, 5 (status) something needs attention, 6 done, but some items were skipped.",
             "",
             "Example: holdfast status --context /srv/holdfast/operator/context.json"
         })

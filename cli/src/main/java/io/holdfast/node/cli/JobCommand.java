@@ -37,8 +37,7 @@ final class JobCommand {
             name = "run",
             description = {
                 "Start a job from two identifiers, as 'jobs ID' shows those of any other.",
-                "A client's folder into a device is a backup;"
-                        + " a backup into a client's folder is a restore.",
+                "A client's folder into a device is a backup; a backup into a client's folder is a restore.",
                 "The first parameter names a method, as READ:postgres; READ:snap reads a snapshot."
             },
             footer = {

@@ -54,8 +54,7 @@ final class LsCommand extends ApiCommand {
             names = "--passphrase-file",
             paramLabel = "FILE",
             description =
-                    "For a backup of another client. First line: the"
-                            + " passphrase that opens the data key. Default: ask.")
+                    "For a backup of another client. First line: the passphrase that opens the data key. Default: ask.")
     private @Nullable Path passphraseFile;
 
     @Override

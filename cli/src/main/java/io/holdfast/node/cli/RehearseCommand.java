@@ -38,8 +38,7 @@ import picocli.CommandLine.Spec;
                     + " access to the storage. It fails over, rewrites every identifier, restores"
                     + " samples to temporary folders on the clients there, verifies every chunk's"
                     + " hash, and measures the time. The report is kept; the sandbox is removed.",
-            "Exit code 0: passed, possibly with listed gaps;"
-                    + " 1: a failover now would not meet its guarantees."
+            "Exit code 0: passed, possibly with listed gaps; 1: a failover now would not meet its guarantees."
         },
         subcommands = {
             RehearseCommand.Listing.class,

@@ -121,8 +121,7 @@ final class RestoreCommand extends ApiCommand {
             names = "--passphrase-file",
             paramLabel = "FILE",
             description =
-                    "For a backup of another client. First line: the"
-                            + " passphrase that opens the data key. Default: ask.")
+                    "For a backup of another client. First line: the passphrase that opens the data key. Default: ask.")
     private @Nullable Path passphraseFile;
 
     /** Takes the next word for the option's only where it is one: it may also be the piece. */

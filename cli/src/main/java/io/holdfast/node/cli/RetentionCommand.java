@@ -168,8 +168,7 @@ final class RetentionCommand {
         @Option(
                 names = "--dr-may-expire-first",
                 description =
-                        "With --dr: DR may expire a backup that local"
-                                + " still keeps, once local is known to have it.")
+                        "With --dr: DR may expire a backup that local still keeps, once local is known to have it.")
         private boolean drMayExpireFirst;
 
         @Mixin private ConfirmationOptions confirmation = new ConfirmationOptions();

@@ -44,8 +44,7 @@ final class ServerCommand implements Callable<Integer> {
             names = "--new-store",
             paramLabel = "ID",
             description = {
-                "Abandon the permanently lost chunk store with this"
-                        + " id: create a new one, or use the one present.",
+                "Abandon the permanently lost chunk store with this id: create a new one, or use the one present.",
                 "Without it, a node whose store is missing (e.g. an"
                         + " unmounted disk) refuses to start and prints the id."
             })

@@ -14,8 +14,7 @@ import picocli.CommandLine.Parameters;
 @Command(
         name = "undelete",
         description = {
-            "Undo the pending expiry of backups or release"
-                    + " of holds. Without ids, list what can be undone.",
+            "Undo the pending expiry of backups or release of holds. Without ids, list what can be undone.",
             "'expire' and 'hold release' take effect after a week (undeleteSeconds in node.yml).",
             "Expiry by retention takes effect after a day (graceSeconds). Undeleting such a backup puts a hold on it."
         },

@@ -214,7 +214,7 @@ class PoolCompromisedClientTest {
         assertThat(pool.at("b").leveller.notes())
                 .singleElement()
                 .asString()
-                .contains("piece " + new UUID(9, 1), "holdfast expire --client crit");
+                .contains("backup " + new UUID(9, 1), "holdfast expire --client crit");
         assertThat(pool.running())
                 .allMatch(member ->
                         member.leveller.sentences().isEmpty() && member.leveller.isSound());

@@ -134,7 +134,7 @@ class ReferentialIntegrityTest {
                             refused(
                                     new StateCommand.DeleteResource(
                                             needed.id(), StateCommand.ANY_VERSION)))
-                    .contains("'" + needed.name() + "' cannot be removed", "names it");
+                    .contains("'" + needed.name() + "' cannot go", "names it");
             Resource renamed =
                     new Resource(
                             needed.id(),
@@ -169,7 +169,7 @@ class ReferentialIntegrityTest {
         putAll();
         done(Samples.opened(40));
         assertThat(refused(new StateCommand.DeleteResource(CLIENT.id(), StateCommand.ANY_VERSION)))
-                .contains("'crit' cannot be removed", "job " + id(40) + " of it has not ended");
+                .contains("'crit' cannot go", "job " + id(40) + " of it has not ended");
         done(put(CLIENT));
     }
 

@@ -23,8 +23,7 @@ public final class BucketAttachment {
     static final int PACK_BYTES = 64 << 20;
 
     static final String FETCH_ANEW =
-            "Move the store's folder away, and rebuild it"
-                    + " from its bucket: holdfast storage fetch --help";
+            "Move the store's folder away, and rebuild it from its bucket: holdfast storage fetch --help";
 
     private static final int MAX_BYTES = 16 << 10;
 

@@ -78,8 +78,7 @@ public enum ResourceKind {
             ResourceField.optional(
                     "rto",
                     "TIME",
-                    "Recovery time objective, as in 1h. 'client list'"
-                            + " shows the time measured in actual restores."),
+                    "Recovery time objective, as in 1h. 'client list' shows the time measured in actual restores."),
             ResourceField.optional(
                     "maxShrink",
                     "PERCENT",

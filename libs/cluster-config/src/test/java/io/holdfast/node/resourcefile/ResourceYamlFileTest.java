@@ -210,7 +210,7 @@ class ResourceYamlFileTest {
                 .hasMessageContaining("f:6: client: is an unknown key; expected one of");
         assertThatThrownBy(() -> plan(COMPANY.replace("policy: gold", "policy: glod"), false))
                 .hasMessageContaining("f:21: group sales: north #1 names the policy 'glod'")
-                .hasMessageContaining("there is gold, yes");
+                .hasMessageContaining("available: gold, yes");
         assertThatThrownBy(() -> plan(COMPANY.replace("30 1 * * *", "30 25 * * *"), false))
                 .hasMessageContaining("f:2:")
                 .hasMessageContaining("cron");

@@ -51,7 +51,6 @@ final class BinlogNameSanitizer implements LineFilterStream.Filter {
         return new JobFailed(
                 "The binary log has a "
                         + what
-                        + " whose name could run as SQL; nothing was"
-                        + " restored. Choose an earlier time, or omit --until");
+                        + " whose name could run as SQL; nothing was restored. Choose an earlier time, or omit --until");
     }
 }

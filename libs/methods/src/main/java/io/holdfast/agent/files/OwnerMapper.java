@@ -68,8 +68,7 @@ final class OwnerMapper {
             monitor.warn(
                     "the backup names more than "
                             + MOST_NAMES
-                            + " users and groups: the others keep the numbers of the backup."
-                            + " Restore folder by folder");
+                            + " users and groups: the others keep the numbers of the backup. Restore folder by folder");
         }
         return owner.number();
     }

@@ -332,8 +332,7 @@ final class TreeReader implements PieceWriter.Source {
             if (sources.wants(path) && mounts.look(path, mounted, found.isEmpty())) {
                 monitor.warning(
                         path,
-                        "a disk was mounted here at the last backup, and"
-                                + " none is now: its files are not in this backup");
+                        "a disk was mounted here at the last backup, and none is now: its files are not in this backup");
             }
             if (folder.parent != null
                     && !sources.leadsTo(path)

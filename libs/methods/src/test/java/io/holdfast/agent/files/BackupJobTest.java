@@ -452,7 +452,7 @@ class BackupJobTest {
         Files.createSymbolicLink(dir.resolve("link"), source);
         BackupJob.Result result = jobs.backup(dir.resolve("link"), false, BackupJob.Hook.NONE);
         assertThat(result.files()).isEqualTo(4);
-        assertThat(jobs.log).singleElement().asString().contains("INFO").contains("stands for");
+        assertThat(jobs.log).singleElement().asString().contains("INFO").contains("resolves to");
     }
 
     @Test

@@ -168,8 +168,7 @@ final class FailoverPreflight {
                                     + " what this site has; what only the other one acknowledged is missing until it returns");
             case DRAINING ->
                     Optional.of(
-                            "This site hands over to the other one. If that"
-                                    + " is lost, --force rolls the switchover back");
+                            "This site hands over to the other one. If that is lost, --force rolls the switchover back");
             case BOOT, AWAIT_CONFIRM, STANDBY, ACTIVE, SEALING, PROMOTING, WITNESS ->
                     Optional.empty();
         };

@@ -204,8 +204,7 @@ public final class SwitchoverDrain {
                                             + " "
                                             + answers.getOrDefault(j.id(), "does not answer"))
                             .collect(Collectors.joining("; "))
-                    + ". The switchover is rolled back. Repair the agent"
-                    + " or cancel the job, then run switchover again";
+                    + ". The switchover is rolled back. Repair the agent or cancel the job, then run switchover again";
         }
     }
 

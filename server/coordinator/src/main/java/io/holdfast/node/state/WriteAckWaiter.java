@@ -246,8 +246,7 @@ public final class WriteAckWaiter {
                                         + state.ackPolicy().word()
                                         + ")"
                                 : ", but this node is no longer the leader: it is unknown whether it is PROTECTED"),
-                "It may be lost with the active site. Check the"
-                        + " result before you repeat it; see: holdfast status",
+                "It may be lost with the active site. Check the result before you repeat it; see: holdfast status",
                 state.epoch().toString(),
                 null,
                 null);

@@ -345,8 +345,7 @@ public final class HealthChecks {
                                                 + f.site().word()
                                                 + " was fenced by failover "
                                                 + f.epoch()
-                                                + ": it takes no backups until it has reconciled"
-                                                + " with site "
+                                                + ": it takes no backups until it has reconciled with site "
                                                 + f.active().word(),
                                         "holdfast reconcile"));
                 case Fact.Stuck f ->

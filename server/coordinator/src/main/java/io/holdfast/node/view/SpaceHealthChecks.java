@@ -93,7 +93,7 @@ public final class SpaceHealthChecks {
                 ? ""
                 : SENT_MOST
                         + who
-                        + ". Limit a client with a quota; revoke a compromised one (runbook \"A client is stolen\")";
+                        + ". Limit a client with a quota; revoke a compromised one (runbook \"Compromised client\")";
     }
 
     /** For somebody who may not see all clients. */

@@ -277,7 +277,7 @@ class MissingSourceDetectorTest {
                         "");
         assertThat(JobPlanner.without(restore)).containsExactly("/srv/b");
         assertThat(MissingSourceDetector.restored(cluster.state(), restore, List.of("/srv/b")))
-                .contains("lacks /srv/b", "piece " + TestCluster.pieceId(1));
+                .contains("lacks /srv/b", "backup " + TestCluster.pieceId(1));
         cluster.markProtected(whole);
         cluster.expire(whole);
         assertThat(MissingSourceDetector.restored(cluster.state(), restore, List.of("/srv/b")))

@@ -318,7 +318,7 @@ class SiteControllerTest {
         assertThatThrownBy(() -> move.get(30, TimeUnit.SECONDS))
                 .isInstanceOf(ExecutionException.class)
                 .hasMessageContaining("did not catch up within 1 s")
-                .hasMessageContaining("epoch 1.local goes on");
+                .hasMessageContaining("epoch 1.local continues");
         released.countDown();
         local.awaitRole(SiteRole.ACTIVE);
         FakeSite.eventually("it takes jobs again", () -> local.did.contains("submit SwitchAbort"));

@@ -165,7 +165,7 @@ class WriteAckWaiterTest {
         leader.at(31, () -> leader.protectedIndex = INDEX + 100);
         assertThat(unknown())
                 .hasMessageContaining("is no longer the leader")
-                .hasMessageContaining("40");
+                .hasMessageContaining("Saved at this site");
         assertThat(acks.count(WriteAckWaiter.Outcome.UNKNOWN)).isEqualTo(1);
     }
 

@@ -63,7 +63,7 @@ class StorageFailoversTest {
     @Test
     void theWayHomeNamesAClientAndWaitsForNothingThatItWroteMeanwhileOnceItIsRevoked() {
         JobRecord flood = madeWhileServedAt(Site.DR);
-        assertThat(lacks(Site.LOCAL, flood)).contains("1 of 1 pieces: 1 of client crit");
+        assertThat(lacks(Site.LOCAL, flood)).contains("1 of 1 backups: 1 of client crit");
 
         local.apply(local.revocation(TestCluster.CRIT));
 

@@ -105,7 +105,7 @@ class StoreRepairServiceTest {
                                         Instant.EPOCH, 0, 2, 0, Map.of(), Optional.empty())))
                 .singleElement()
                 .asString()
-                .contains("2 chunks are damaged", "put back");
+                .contains("2 chunks are damaged", "being repaired");
         assertThat(
                         StoreRepairService.sentences(
                                 new StoreScrubber.Report(
@@ -125,6 +125,6 @@ class StoreRepairServiceTest {
         assertThatThrownBy(() ->
                         StoreRepairService.expected(
                                 ClusterState.empty(), STORAGE, Site.LOCAL, new UUID(1, 1)))
-                .hasMessageContaining("record");
+                .hasMessageContaining("cluster state");
     }
 }

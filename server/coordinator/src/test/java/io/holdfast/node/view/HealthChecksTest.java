@@ -88,7 +88,7 @@ class HealthChecksTest {
                 SpaceHealthChecks.senders(
                         TestCluster.create().state(), List.of(dr, local), Set.of(thief));
         String named =
-                "client noncrit 600.0 kB (500.0 kB within two days; it was revoked). A quota";
+                "client noncrit 600.0 kB (500.0 kB within two days; it was revoked). Limit a client";
 
         assertThat(needs(SpaceHealthChecks.disks("l1", local, senders).toArray(Fact[]::new)))
                 .extracting(Need::what)
@@ -265,7 +265,7 @@ class HealthChecksTest {
         Need full = need(disk(118_000, 400_000_000, 0));
         assertThat(full.kind()).isEqualTo("disk");
         assertThat(full.what())
-                .isEqualTo("The disk of node l1 below /srv/l1/data has 118.0 kB of 400.0 MB free");
+                .isEqualTo("The disk of node l1 at /srv/l1/data has 118.0 kB of 400.0 MB free");
         assertThat(need(disk(1_900_000_000L, 250_000_000_000L, 0)).what()).contains("1.9 GB");
         assertThat(need(disk(90_000_000_000L, 10_000_000_000_000L, 0)).what()).contains("90.0 GB");
         assertThat(need(disk(50_000_000_000L, 250_000_000_000L, at("2026-03-07T00:00:00Z"))).what())
@@ -328,7 +328,7 @@ class HealthChecksTest {
                                         "node/l1", "l1", at("2026-03-20T00:00:00Z"), "")));
         assertThat(node.line())
                 .isEqualTo(
-                        "The certificate of l1 ends at 2026-03-20T00:00:00Z. Next: holdfast"
+                        "The certificate of l1 expires at 2026-03-20T00:00:00Z. Next: holdfast"
                                 + " certificates renew");
         Need agent =
                 need(

@@ -40,7 +40,7 @@ class IdTokenTest {
                             Map.of("aud", List.of("wiki", MockProvider.CLIENT)),
                             "party",
                             Map.of("azp", "wiki"),
-                            "an end",
+                            "an expiry",
                             Map.of("exp", 1_000),
                             "a start",
                             Map.of("nbf", 99_999_999_999L),
