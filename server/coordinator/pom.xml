@@ -21,7 +21,6 @@
     <dependency><groupId>io.holdfast</groupId><artifactId>cluster-config</artifactId></dependency>
     <dependency><groupId>io.holdfast</groupId><artifactId>common</artifactId></dependency>
     <dependency><groupId>io.holdfast</groupId><artifactId>method-api</artifactId></dependency>
-    <dependency><groupId>io.holdfast</groupId><artifactId>methods</artifactId></dependency>
     <dependency><groupId>io.holdfast</groupId><artifactId>mode-switch</artifactId></dependency>
     <dependency><groupId>io.holdfast</groupId><artifactId>node-api</artifactId></dependency>
     <dependency><groupId>io.holdfast</groupId><artifactId>replication</artifactId></dependency>
@@ -40,6 +39,7 @@
     <dependency><groupId>org.eclipse.angus</groupId><artifactId>angus-mail</artifactId></dependency>
     <dependency><groupId>org.slf4j</groupId><artifactId>slf4j-api</artifactId></dependency>
     <dependency><groupId>io.holdfast</groupId><artifactId>media-agent</artifactId><scope>test</scope></dependency>
+    <dependency><groupId>io.holdfast</groupId><artifactId>methods</artifactId><scope>test</scope></dependency>
     <dependency><groupId>io.holdfast</groupId><artifactId>web-kit</artifactId><scope>test</scope></dependency>
     <dependency><groupId>com.github.davidmoten</groupId><artifactId>subethasmtp</artifactId><scope>test</scope></dependency>
     <dependency><groupId>org.slf4j</groupId><artifactId>slf4j-simple</artifactId><scope>test</scope></dependency>
