@@ -186,12 +186,12 @@ public final class WriteAckWaiter {
                         alone(lineage, index, began);
                         return answer(Level.UNPROTECTED, lineage, index, result);
                     }
-                    case UNKNOWN -> throw unknown(lineage, index, leads, waited);
+                    case UNKNOWN -> throw unknown(leads, waited);
                 }
             }
         } catch (InterruptedException e) {
             Thread.currentThread().interrupt();
-            throw unknown(lineage, index, true, 0);
+            throw unknown(true, 0);
         } finally {
             waiting.remove(ticket);
         }
@@ -229,7 +229,7 @@ public final class WriteAckWaiter {
         return Math.min(otherwise, known.micros());
     }
 
-    private ApiException unknown(UUID lineage, long index, boolean leads, long waited) {
+    private ApiException unknown(boolean leads, long waited) {
         count(Outcome.UNKNOWN, 1);
         ClusterState state = leader.state();
         return new ApiException(
