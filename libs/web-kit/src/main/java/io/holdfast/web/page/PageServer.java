@@ -1,6 +1,7 @@
 package io.holdfast.web.page;
 
 import com.google.common.base.Throwables;
+import io.holdfast.common.ErrorText;
 import io.holdfast.standard.Endpoint;
 import io.holdfast.web.http.RequestBodyLimiter;
 import io.micronaut.context.ApplicationContext;
@@ -42,7 +43,7 @@ public final class PageServer implements AutoCloseable {
             return new PageServer(context.start().getBean(EmbeddedServer.class).start());
         } catch (ServerStartupException | BeanInstantiationException e) {
             context.close();
-            throw new IOException(taken + ": " + Throwables.getRootCause(e).getMessage(), e);
+            throw new IOException(taken + ": " + ErrorText.of(Throwables.getRootCause(e)), e);
         }
     }
 
