@@ -71,7 +71,7 @@ final class PortalAuthFilter extends AuthFilter<PortalRequest> {
     /** Shows browsers the certificate, as at the console. */
     @Singleton
     @Replaces(CertificateProvidedSslBuilder.class)
-    static final class Tls extends HttpsCertificate.Shown {
+    static final class Tls extends HttpsCertificate.SslBuilder {
         Tls(ServerSslConfiguration configuration, HttpsCertificate certificate) {
             super(configuration, certificate);
         }

@@ -3,13 +3,10 @@ package io.holdfast.web.page;
 import io.holdfast.common.ErrorText;
 import io.holdfast.transport.pki.Pem;
 import io.holdfast.transport.tls.TlsMaterial;
-import io.micronaut.context.annotation.Replaces;
-import io.micronaut.http.server.netty.ssl.CertificateProvidedSslBuilder;
 import io.micronaut.http.server.netty.ssl.ServerSslBuilder;
 import io.micronaut.http.ssl.ServerSslConfiguration;
 import io.netty.handler.ssl.SslContext;
 import io.netty.handler.ssl.SslContextBuilder;
-import jakarta.inject.Singleton;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -73,15 +70,12 @@ public record HttpsCertificate(SslContext tls) {
         }
     }
 
-    /** Hands it to Micronaut. */
-    @Singleton
-    @Replaces(CertificateProvidedSslBuilder.class)
-    public static class Shown implements ServerSslBuilder {
+    /** Hands the certificate to Micronaut. The console and the portal each declare a subclass as a bean. */
+    public abstract static class SslBuilder implements ServerSslBuilder {
         private final ServerSslConfiguration configuration;
         private final HttpsCertificate certificate;
 
-        /** For the bean. */
-        public Shown(ServerSslConfiguration configuration, HttpsCertificate certificate) {
+        protected SslBuilder(ServerSslConfiguration configuration, HttpsCertificate certificate) {
             this.configuration = configuration;
             this.certificate = certificate;
         }

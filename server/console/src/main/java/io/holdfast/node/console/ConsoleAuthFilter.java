@@ -2,11 +2,15 @@ package io.holdfast.node.console;
 
 import io.holdfast.web.http.RequestBodyLimiter;
 import io.holdfast.web.page.AuthFilter;
+import io.holdfast.web.page.HttpsCertificate;
+import io.micronaut.context.annotation.Replaces;
 import io.micronaut.core.type.Argument;
 import io.micronaut.http.HttpRequest;
 import io.micronaut.http.HttpResponse;
 import io.micronaut.http.HttpStatus;
 import io.micronaut.http.annotation.ServerFilter;
+import io.micronaut.http.server.netty.ssl.CertificateProvidedSslBuilder;
+import io.micronaut.http.ssl.ServerSslConfiguration;
 import jakarta.inject.Singleton;
 import java.util.List;
 import java.util.Optional;
@@ -90,4 +94,13 @@ final class ConsoleAuthFilter extends AuthFilter<ConsoleRequest> {
     /** Bounds the connections. */
     @Singleton
     static final class Bounds extends LimitsInstaller {}
+
+    /** Shows browsers the certificate. */
+    @Singleton
+    @Replaces(CertificateProvidedSslBuilder.class)
+    static final class Tls extends HttpsCertificate.SslBuilder {
+        Tls(ServerSslConfiguration configuration, HttpsCertificate certificate) {
+            super(configuration, certificate);
+        }
+    }
 }
