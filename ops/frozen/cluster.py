@@ -133,7 +133,8 @@ class Cluster:
         self.start(
             "s3", f"{home}/bin/java" if home else "java", "-Xmx256m",
             "-XX:+UseSerialGC", *JAVA_OPTIONS,
-            "-jar", self.checkout / "server/object-store/target/server/s3proxy.jar",
+            "-jar",
+            self.checkout / "server/object-store/target/server/s3proxy.jar",
             "--properties", ROOT / "s3/server.properties")
         self.wait("the S3 server", lambda: listens("127.0.0.1", S3_PORT))
 
