@@ -262,7 +262,10 @@ final class ApplyCommand extends ApiCommand {
                                 + name
                                 + " are listed there. Existing ones stay in their catalog until they expire, and can be restored as before.");
             } else if (atDr && field.after().isEmpty()) {
-                lines.add("Client " + name + " has no DR address: in DR mode it is SUSPENDED.");
+                lines.add(
+                        "Client "
+                                + name
+                                + " has no DR address: after a failover, its backups are SUSPENDED.");
             } else if (atDr && field.before().isEmpty()) {
                 lines.add(
                         "The agent of "

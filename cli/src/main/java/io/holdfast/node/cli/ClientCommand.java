@@ -101,7 +101,7 @@ final class ClientCommand {
                 paramLabel = "FILE",
                 description =
                         "First line: the passphrase that opens the data key. Needed for a private dedup domain, and where this"
-                                + " operator has no share of the key.")
+                                + " operator lacks the key.")
         private @Nullable Path passphraseFile;
 
         @Option(
@@ -301,7 +301,7 @@ final class ClientCommand {
             text.append("Client ").append(name).append(" is ").append(id).append(". ");
             text.append(AgentEnroller.start(enrolled.folders())).append(hint(client));
             if (client.drAddress().isEmpty() && !client.isDevice()) {
-                text.append("It has no DR address: in DR mode it is SUSPENDED.\n");
+                text.append("It has no DR address: after a failover, its backups are SUSPENDED.\n");
             }
             output.saved(enrolled.stored().with(result), text.toString());
             return ExitCode.DONE;

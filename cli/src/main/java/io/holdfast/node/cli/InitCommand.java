@@ -49,9 +49,8 @@ final class InitCommand implements Callable<Integer> {
     @Option(
             names = "--profile",
             description = {
-                "p2-small: one node a site; p2: three. p3-small, p3: one, two, and a witness at a"
-                        + " third",
-                "place, which votes and stores no backup; DR then takes over automatically.",
+                "Nodes per site: one (p2-small) or three (p2); with a witness, one (p3-small) or two (p3).",
+                "A witness is a small server at a third site; it lets DR take over automatically.",
                 "Default: p2-small; with --local and without --dr: one-site."
             })
     private String profile = "";
@@ -94,13 +93,13 @@ final class InitCommand implements Callable<Integer> {
     @Option(
             names = "--device",
             paramLabel = "IP",
-            description = "Backup media of the local storage. Default: its host.")
+            description = "Address of the local site's backup target. Default: its host.")
     private @Nullable String device;
 
     @Option(
             names = "--dr-device",
             paramLabel = "IP",
-            description = "Backup media of the DR storage. Default: its host.")
+            description = "Address of the DR site's backup target. Default: its host.")
     private @Nullable String drDevice;
 
     @Option(
@@ -237,11 +236,11 @@ final class InitCommand implements Callable<Integer> {
         text.append("\nMove offline: ").append(ClusterFolderLayout.rootAuthority(folder));
         text.append(", to a safe place, and delete it here: daily operation does not need it.");
         text.append(
-                "\nKeep safe:    the passphrase. It opens the data key, the issuing CA and the root CA.\n");
-        text.append("Keep apart:   a copy of ")
+                "\nKeep safe: the passphrase. It decrypts every backup, and cannot be changed or recovered.\n");
+        text.append("Keep off-site, away from the passphrase: a copy of ")
                 .append(folder.resolve("mbr.json"))
                 .append(
-                        "(the Master Backup Record). With the passphrase and one store, it recovers the cluster.\n");
+                        " (the Master Backup Record). With the passphrase and one site's backup data, it recovers the cluster.\n");
         new CommandOutput(spec.commandLine().getOut(), spec.commandLine().getErr(), json)
                 .result(result, text.toString());
         return ExitCode.DONE;

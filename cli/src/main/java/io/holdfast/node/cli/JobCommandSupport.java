@@ -10,6 +10,7 @@ import io.holdfast.node.api.StatusView;
 import io.holdfast.standard.Identifier;
 import io.holdfast.standard.Letters;
 import io.holdfast.standard.PolicyResource.GreenAt;
+import io.holdfast.standard.Source;
 import io.holdfast.standard.Uuid7;
 import java.security.SecureRandom;
 import java.time.InstantSource;
@@ -334,7 +335,9 @@ final class JobCommandSupport {
                                         + CliFormat.bytes(Math.round(p.bytesRead() / p.seconds()))
                                         + "/s"
                                 : "")
-                        + (first == null ? "" : ", first byte after " + CliFormat.millis(first)));
+                        + (first == null || p.bytesRead() == 0
+                                ? ""
+                                : ", first byte after " + CliFormat.millis(first)));
         if (job.protection() != Protection.NOT_APPLICABLE) {
             Double seconds = job.protectedSeconds();
             line(
@@ -351,8 +354,14 @@ final class JobCommandSupport {
             line(text, "metadata", safety.level() + CliFormat.atRisk(safety.rpoAtRisk()));
         }
         for (JobView.Pair pair : job.identifiers()) {
-            identifier(text, "input", pair.input());
-            identifier(text, "output", pair.output());
+            if (Verbose.isOn()
+                    || pair.input().refusal() != null
+                    || pair.output().refusal() != null) {
+                identifier(text, "input", pair.input());
+                identifier(text, "output", pair.output());
+            } else if (job.kind().equals("restore")) {
+                line(text, "target", Source.place(Identifier.parse(pair.output().logical())));
+            }
         }
         for (JobView.LogLine log : job.log()) {
             line(

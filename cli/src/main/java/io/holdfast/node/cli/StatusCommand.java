@@ -106,22 +106,26 @@ final class StatusCommand extends ApiCommand {
                                 ? "waits to be active"
                                 : has(s, "active-silent") ? "was last active" : "is active",
                         Verbose.only(" in epoch " + s.epoch())));
-        text.append(
-                String.format(
-                        Locale.ROOT,
-                        "Replication %s%s; RPO at risk %s; %s job%s open, %s backup%s not at the other site%n",
-                        s.replication(),
-                        has(s, "active-silent")
-                                ? " when site " + s.activeSite() + " was last heard"
-                                : s.replicationSince() == null
-                                        ? ""
-                                        : " since " + CliFormat.time(s.replicationSince()),
-                        CliFormat.seconds(s.rpoSeconds()),
-                        s.openJobs(),
-                        s.openJobs() == 1 ? "" : "s",
-                        s.unprotectedPieces(),
-                        s.unprotectedPieces() == 1 ? "" : "s"));
-        text.append(acknowledgements(s));
+        if (s.replication().equals("NONE") && !Verbose.isOn()) {
+            text.append("Replication NONE: there is no second site\n");
+        } else {
+            text.append(
+                    String.format(
+                            Locale.ROOT,
+                            "Replication %s%s; RPO at risk %s; %s job%s open, %s backup%s not at the other site%n",
+                            s.replication(),
+                            has(s, "active-silent")
+                                    ? " when site " + s.activeSite() + " was last heard"
+                                    : s.replicationSince() == null
+                                            ? ""
+                                            : " since " + CliFormat.time(s.replicationSince()),
+                            CliFormat.seconds(s.rpoSeconds()),
+                            s.openJobs(),
+                            s.openJobs() == 1 ? "" : "s",
+                            s.unprotectedPieces(),
+                            s.unprotectedPieces() == 1 ? "" : "s"));
+            text.append(acknowledgements(s));
+        }
         if (Verbose.isOn()) {
             text.append(
                     String.format(
@@ -143,7 +147,7 @@ final class StatusCommand extends ApiCommand {
         }
         text.append('\n').append(NodeCommand.table(s.members()));
         CliFormat.Table stores =
-                new CliFormat.Table("STORAGE", "SITE", "STATE", ">PACKS", ">CHUNKS", ">FREE");
+                new CliFormat.Table("STORAGE", "SITE", "STATE", ">USED", ">CHUNKS", ">FREE");
         for (StatusView.Store store : s.stores()) {
             stores.row(
                     store.endpoint(),

@@ -1792,6 +1792,8 @@ class CommandTest {
         assertThat(asked("status").out()).contains("is active").doesNotContain(internals);
         assertThat(asked("status", "--verbose").out()).contains(internals);
         assertThat(asked("--verbose", "status").out()).contains(internals);
+        assertThat(asked("backup", "crit").out()).contains("COMPLETE").doesNotContain("input");
+        assertThat(asked("backup", "crit", "--verbose").out()).contains("input", "output");
         assertThat(asked("client", "show", "nobody").err()).doesNotContain("at io.holdfast");
         assertThat(asked("client", "show", "nobody", "--verbose").err()).contains("at io.holdfast");
     }

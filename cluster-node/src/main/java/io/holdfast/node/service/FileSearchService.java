@@ -218,7 +218,7 @@ public final class FileSearchService implements FindApi {
                             + own
                             + " does not answer"
                             + other.map(standIn -> ", nor its stand-in at " + standIn).orElse("")
-                            + ". Start it; or, with the passphrase, let another client open its backups");
+                            + ". Start it, or list its backups through another client: holdfast ls --via (needs the passphrase)");
         }
     }
 

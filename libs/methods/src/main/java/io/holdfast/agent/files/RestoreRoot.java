@@ -106,9 +106,9 @@ record RestoreRoot(ManifestEntry top, IncludeFilter include) {
         String named = piece.clientName() + ":" + source + (source.endsWith("/") ? "" : "/") + path;
         return new JobFailed(
                 path
-                        + " is not in the backup; nothing was restored. See what is, with: holdfast ls "
+                        + " is not in the backup; nothing was restored. List it with: holdfast ls "
                         + piece.piece()
-                        + ", and which backups have it: holdfast versions '"
+                        + ", or search the other backups: holdfast versions '"
                         + named.replace("'", "'\\''")
                         + "'");
     }
