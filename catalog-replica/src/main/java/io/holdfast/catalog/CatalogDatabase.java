@@ -89,7 +89,7 @@ public final class CatalogDatabase implements AutoCloseable {
         this.lock = lock;
         this.product = product;
         this.mariaDb = config.isMariaDb();
-        this.transactions = CatalogContext.transactions(context);
+        this.transactions = CatalogBeanContext.transactions(context);
         this.tables = CatalogTables.of(context);
         this.counts = new PieceCounts(client -> read(() -> tables.history().pieces(client)));
         EpochFenceEntity row =
@@ -125,8 +125,8 @@ public final class CatalogDatabase implements AutoCloseable {
         DatabaseLock lock = DatabaseLock.take(config);
         ApplicationContext context = null;
         try {
-            context = CatalogContext.start(config, seams.settings());
-            String product = DurabilityCheck.check(config, CatalogContext.dataSource(context));
+            context = CatalogBeanContext.start(config, seams.settings());
+            String product = DurabilityCheck.check(config, CatalogBeanContext.dataSource(context));
             return new CatalogDatabase(config, context, lock, product, seams);
         } catch (RuntimeException | IOException e) {
             if (context != null) {
@@ -194,7 +194,7 @@ public final class CatalogDatabase implements AutoCloseable {
                     "Catalog database " + database + " was sent its own outbox",
                     "Check the addresses in the Replication rows");
         }
-        AdmittedBatch gated = gated(origin, batch, gate);
+        CheckedOutboxBatch gated = gated(origin, batch, gate);
         long cursor = write(epoch, tx -> tx.apply(origin, gated));
         if (gated.waiting() != null) {
             throw new CatalogException.Parked(
@@ -493,7 +493,7 @@ public final class CatalogDatabase implements AutoCloseable {
 
     /** A connection of the pool, outside of any transaction; the caller closes it. */
     Connection connection() throws SQLException {
-        return CatalogContext.dataSource(context).getConnection();
+        return CatalogBeanContext.dataSource(context).getConnection();
     }
 
     /** Closes the connections; an embedded database, too. */
@@ -507,7 +507,7 @@ public final class CatalogDatabase implements AutoCloseable {
 
     /** What a write does once it holds the lock. */
     private interface Work<T> {
-        T run(CatalogWrite transaction) throws CatalogException;
+        T run(CatalogChangeApplier transaction) throws CatalogException;
     }
 
     /** Carries a refusal through the transaction manager, which rolls back. */
@@ -521,7 +521,7 @@ public final class CatalogDatabase implements AutoCloseable {
     }
 
     private <T> T write(Epoch epoch, Work<T> work) throws CatalogException {
-        CatalogWrite transaction = new CatalogWrite(tables, database);
+        CatalogChangeApplier transaction = new CatalogChangeApplier(tables, database);
         T result;
         try {
             result =
@@ -594,18 +594,18 @@ public final class CatalogDatabase implements AutoCloseable {
     }
 
     /** Asks the gate before the transaction: it may be slow, and the lock is everybody's. */
-    private AdmittedBatch gated(UUID origin, List<OutboxEntry> batch, PiecePresenceCheck gate)
+    private CheckedOutboxBatch gated(UUID origin, List<OutboxEntry> batch, PiecePresenceCheck gate)
             throws CatalogException {
         long cursor = read(() -> tables.cursor(origin));
         List<OutboxEntry> fresh =
                 switch (OutboxApplyPlanner.plan(cursor, batch)) {
                     case OutboxApplyPlanner.Refuse(String message) ->
-                            throw CatalogWrite.refused(origin, message);
+                            throw CatalogChangeApplier.refused(origin, message);
                     case OutboxApplyPlanner.Apply(List<OutboxEntry> entries, long moved) -> entries;
                 };
         Set<String> known = known(batch.stream().map(e -> e.change().piece()).toList());
         Set<Long> before = read(() -> tables.aside(origin));
-        return AdmittedBatch.of(batch, cursor, fresh, known, before, gate);
+        return CheckedOutboxBatch.of(batch, cursor, fresh, known, before, gate);
     }
 
     /** Pieces that have a row or a tombstone here. */

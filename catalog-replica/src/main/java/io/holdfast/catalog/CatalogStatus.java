@@ -60,7 +60,7 @@ public record CatalogStatus(
     public record DeferredChange(UUID origin, long seq, UUID piece, String reason) {
         /** Whether all that the row lacks is its piece at that site. */
         public boolean awaitsPiece() {
-            return reason.endsWith(AdmittedBatch.NOT_DURABLE);
+            return reason.endsWith(CheckedOutboxBatch.NOT_DURABLE);
         }
     }
 

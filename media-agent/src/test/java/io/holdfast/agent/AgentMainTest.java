@@ -2,7 +2,7 @@ package io.holdfast.agent;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.holdfast.agent.config.AgentKeys;
+import io.holdfast.agent.config.ClientKeysFile;
 import io.holdfast.agent.service.TestKeys;
 import io.holdfast.transport.auth.CertificateAuthority;
 import java.io.BufferedReader;
@@ -40,7 +40,7 @@ class AgentMainTest {
         root.createIssuing("local", Duration.ofDays(9))
                 .enrol("agent", client.toString(), Duration.ofDays(5), List.of())
                 .save(dir.resolve("identity"));
-        AgentKeys.save(TestKeys.of(client), dir.resolve("identity"));
+        ClientKeysFile.save(TestKeys.of(client), dir.resolve("identity"));
     }
 
     private Path config(int port, String dataDir) throws Exception {

@@ -14,7 +14,7 @@ import java.util.TreeSet;
 
 /**
  * Resolves logical identifiers, which always name addresses of the local site, to the physical ones to dial now. Pure; rows are
- * never rewritten, so a failback is only another {@link EndpointPlacement}.
+ * never rewritten, so a failback is only another {@link EndpointSiteMap}.
  *
  * <p>Addresses stand in three places and nowhere else; the rest is carried over untouched:
  *
@@ -36,11 +36,11 @@ import java.util.TreeSet;
  * parsed values, never as text: {@code 10.10.11.4} is not a prefix of anything.
  */
 public final class AddressResolver {
-    private final EndpointPlacement placement;
+    private final EndpointSiteMap placement;
     private final AddressMap table;
     private final List<AddressResolution.Rewrite> rewrites = new ArrayList<>();
 
-    private AddressResolver(EndpointPlacement placement, AddressMap table) {
+    private AddressResolver(EndpointSiteMap placement, AddressMap table) {
         this.placement = placement;
         this.table = table;
     }
@@ -66,13 +66,13 @@ public final class AddressResolver {
      *     that has no mapping; then nothing must be dialled
      */
     public static AddressResolution resolve(
-            Identifier identifier, EndpointPlacement placement, AddressMap table) {
+            Identifier identifier, EndpointSiteMap placement, AddressMap table) {
         return new AddressResolver(placement, table).resolve(identifier);
     }
 
     /** Where the head of an identifier is dialled; empty when nothing maps it. */
     public static Optional<Endpoint> endpoint(
-            Endpoint logical, EndpointPlacement placement, AddressMap table) {
+            Endpoint logical, EndpointSiteMap placement, AddressMap table) {
         try {
             return Optional.of(new AddressResolver(placement, table).head(logical));
         } catch (Unmapped _) {

@@ -127,7 +127,7 @@ final class SiteStateBuilder {
         confirmations = Set.of();
         attempt = Optional.empty();
         effects.add(new SiteEffect.StartServices(epoch));
-        ReplicationPhase.begin(this);
+        SyncModeTransitions.begin(this);
     }
 
     /** The epoch that follows, for this site or, in a switchover, for the other. */

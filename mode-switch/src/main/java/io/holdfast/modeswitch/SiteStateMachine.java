@@ -102,7 +102,7 @@ package io.holdfast.modeswitch;
  *     already</td></tr>
  * </table>
  *
- * <p>See {@link TopologyChanges} for adding and removing sites, {@link StorageNodePhase} for storage nodes, {@code DESIGN.md} for
+ * <p>See {@link TopologyChanges} for adding and removing sites, {@link StorageNodeTransitions} for storage nodes, {@code DESIGN.md} for
  * design decisions, and {@link ProtocolRule} for the individual rules.
  */
 public final class SiteStateMachine {
@@ -121,7 +121,7 @@ public final class SiteStateMachine {
         SiteStateBuilder d = new SiteStateBuilder(state, rules);
         boolean invented = !d.isMember(speaker(d, event)) && rules.has(ProtocolRule.MEMBERS_ALONE);
         if (d.config.isStorageNode()) {
-            StorageNodePhase.on(d, event);
+            StorageNodeTransitions.on(d, event);
         } else if (invented || (d.role == SiteRole.BOOT && !(event instanceof SiteEvent.Booted))) {
             d.ignore(event);
         } else {
@@ -143,29 +143,29 @@ public final class SiteStateMachine {
 
     private static void on(SiteStateBuilder d, SiteEvent event) {
         switch (event) {
-            case SiteEvent.Booted e -> StartPhase.booted(d, e);
+            case SiteEvent.Booted e -> StartupTransitions.booted(d, e);
             case SiteEvent.ConfirmAsked e ->
                     d.effects.add(
                             new SiteEffect.SendReport(
                                     e.member(), d.promise, d.role, d.epoch, d.lineage, e.round()));
-            case SiteEvent.PeerReport e -> StartPhase.peerReport(d, e);
-            case SiteEvent.OperatorFailover e -> PromotePhase.operatorFailover(d, e);
-            case SiteEvent.PromiseAsked e -> PromotePhase.promiseAsked(d, e);
-            case SiteEvent.PromiseDurable e -> PromotePhase.promiseDurable(d, e);
-            case SiteEvent.PromiseRefused e -> PromotePhase.promiseRefused(d, e);
-            case SiteEvent.TailsRead e -> PromotePhase.tailsRead(d, e);
-            case SiteEvent.LineageOpen e -> PromotePhase.lineageOpen(d, e);
-            case SiteEvent.EpochChangeCommitted e -> PromotePhase.epochChangeCommitted(d, e);
-            case SiteEvent.SwitchoverApplied e -> SwitchoverPhase.switchoverApplied(d, e);
-            case SiteEvent.OperatorSwitchover e -> SwitchoverPhase.operatorSwitchover(d, e);
-            case SiteEvent.Drained e -> SwitchoverPhase.drained(d, e);
-            case SiteEvent.BarrierReached e -> SwitchoverPhase.barrierReached(d, e);
-            case SiteEvent.BarrierTimeout e -> SwitchoverPhase.barrierTimeout(d, e);
-            case SiteEvent.HigherEpochSeen e -> FencePhase.higher(d, e.epoch(), e.by());
-            case SiteEvent.ReconcileDone e -> FencePhase.reconcileDone(d, e);
-            case SiteEvent.PeerInTime e -> ReplicationPhase.peerInTime(d);
-            case SiteEvent.ReplicationCommitted e -> ReplicationPhase.committed(d, e);
-            case SiteEvent.CaughtUp e -> ReplicationPhase.caughtUp(d);
+            case SiteEvent.PeerReport e -> StartupTransitions.peerReport(d, e);
+            case SiteEvent.OperatorFailover e -> PromoteTransitions.operatorFailover(d, e);
+            case SiteEvent.PromiseAsked e -> PromoteTransitions.promiseAsked(d, e);
+            case SiteEvent.PromiseDurable e -> PromoteTransitions.promiseDurable(d, e);
+            case SiteEvent.PromiseRefused e -> PromoteTransitions.promiseRefused(d, e);
+            case SiteEvent.TailsRead e -> PromoteTransitions.tailsRead(d, e);
+            case SiteEvent.LineageOpen e -> PromoteTransitions.lineageOpen(d, e);
+            case SiteEvent.EpochChangeCommitted e -> PromoteTransitions.epochChangeCommitted(d, e);
+            case SiteEvent.SwitchoverApplied e -> SwitchoverTransitions.switchoverApplied(d, e);
+            case SiteEvent.OperatorSwitchover e -> SwitchoverTransitions.operatorSwitchover(d, e);
+            case SiteEvent.Drained e -> SwitchoverTransitions.drained(d, e);
+            case SiteEvent.BarrierReached e -> SwitchoverTransitions.barrierReached(d, e);
+            case SiteEvent.BarrierTimeout e -> SwitchoverTransitions.barrierTimeout(d, e);
+            case SiteEvent.HigherEpochSeen e -> FenceTransitions.higher(d, e.epoch(), e.by());
+            case SiteEvent.ReconcileDone e -> FenceTransitions.reconcileDone(d, e);
+            case SiteEvent.PeerInTime e -> SyncModeTransitions.peerInTime(d);
+            case SiteEvent.ReplicationCommitted e -> SyncModeTransitions.committed(d, e);
+            case SiteEvent.CaughtUp e -> SyncModeTransitions.caughtUp(d);
             case SiteEvent.SitesChanged e -> TopologyChanges.changed(d, e.config());
             case SiteEvent.Tick e -> tick(d, e.elapsedMillis());
             case SiteEvent.GroupShape e -> StretchedClusterPhase.shape(d, e);
@@ -185,10 +185,10 @@ public final class SiteStateMachine {
             StretchedClusterPhase.tick(d, elapsedMillis);
         }
         switch (d.role) {
-            case SEALING, PROMOTING -> PromotePhase.tick(d, elapsedMillis);
-            case ACTIVE -> ReplicationPhase.tick(d, elapsedMillis);
-            case AWAIT_CONFIRM -> StartPhase.tick(d);
-            case STANDBY, DRAINING -> SwitchoverPhase.tick(d, elapsedMillis);
+            case SEALING, PROMOTING -> PromoteTransitions.tick(d, elapsedMillis);
+            case ACTIVE -> SyncModeTransitions.tick(d, elapsedMillis);
+            case AWAIT_CONFIRM -> StartupTransitions.tick(d);
+            case STANDBY, DRAINING -> SwitchoverTransitions.tick(d, elapsedMillis);
             case BOOT, FENCED, RECONCILING, WITNESS -> {}
         }
     }

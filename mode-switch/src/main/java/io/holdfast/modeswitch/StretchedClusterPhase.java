@@ -33,7 +33,7 @@ final class StretchedClusterPhase {
     static void leading(SiteStateBuilder d, SiteEvent.RaftLeading e) {
         if (!d.group.stretched() && d.role == SiteRole.ACTIVE) {
             // What the last leader committed, this one has to say again before it relies on it.
-            ReplicationPhase.begin(d);
+            SyncModeTransitions.begin(d);
         }
         if (!d.config.profile().isP3() || d.group.term() == e.term()) {
             return;
@@ -83,7 +83,7 @@ final class StretchedClusterPhase {
                 && d.group.leaseLeftMillis() > 0
                 && d.epoch.site() == d.config.site()
                 && d.promise.equals(d.epoch)) {
-            StartPhase.resume(d);
+            StartupTransitions.resume(d);
         }
     }
 
@@ -97,7 +97,7 @@ final class StretchedClusterPhase {
         if (d.at(Stage.WITNESS)) {
             d.attempt = Optional.empty();
         } else if (d.at(Stage.LEASE) || d.at(Stage.TAKEOVER)) {
-            PromotePhase.giveUp(d, "this member does not lead the group any more");
+            PromoteTransitions.giveUp(d, "this member does not lead the group any more");
         }
     }
 
@@ -168,7 +168,7 @@ final class StretchedClusterPhase {
             if (ours) {
                 d.refuse("Raft's leader is " + d.group.leader() + ": run failover there.");
             } else if (!d.group.leader().isEmpty()
-                    && PromotePhase.mustForce(d, e, ProtocolRule.FORCE_BESIDE_LEADER)) {
+                    && PromoteTransitions.mustForce(d, e, ProtocolRule.FORCE_BESIDE_LEADER)) {
                 d.refuse(
                         "Raft still has a leader, "
                                 + d.group.leader()

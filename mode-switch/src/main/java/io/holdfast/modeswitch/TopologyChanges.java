@@ -82,7 +82,7 @@ public final class TopologyChanges {
             d.group = RaftGroupView.NONE; // the shell tells when the group is stretched
         }
         if (d.role == SiteRole.ACTIVE && !before.peerMembers().equals(next.peerMembers())) {
-            ReplicationPhase.begin(d);
+            SyncModeTransitions.begin(d);
         }
     }
 }

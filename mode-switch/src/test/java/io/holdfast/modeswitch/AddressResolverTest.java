@@ -41,7 +41,7 @@ class AddressResolverTest {
 
     private static AddressResolution atDr(String identifier) {
         return AddressResolver.resolve(
-                Identifier.parse(identifier), EndpointPlacement.at(Site.DR), SEED);
+                Identifier.parse(identifier), EndpointSiteMap.at(Site.DR), SEED);
     }
 
     private static String physical(String identifier) {
@@ -108,10 +108,10 @@ class AddressResolverTest {
     @Test
     void localIsTheIdentityAndOverridesPlaceSingleEndpoints() {
         Identifier id = Identifier.parse("10.10.11.44:6543?WRITE:IP:10.10.11.45,dedupe?/m");
-        assertThat(AddressResolver.resolve(id, EndpointPlacement.at(Site.LOCAL), SEED))
+        assertThat(AddressResolver.resolve(id, EndpointSiteMap.at(Site.LOCAL), SEED))
                 .isEqualTo(new Resolved(id, List.of()));
-        EndpointPlacement storageLost =
-                new EndpointPlacement(
+        EndpointSiteMap storageLost =
+                new EndpointSiteMap(
                         Site.LOCAL,
                         Map.of(
                                 Endpoint.parse("10.10.11.44:6543"), Site.DR,
@@ -140,7 +140,7 @@ class AddressResolverTest {
         Identifier id =
                 Identifier.parse(
                         "[2001:DB8:0::1]:1?READ:IP:NAS.acme.com,nas.acme.com,Disk1,v1.2?/x");
-        assertThat(AddressResolver.resolve(id, EndpointPlacement.at(Site.DR), table))
+        assertThat(AddressResolver.resolve(id, EndpointSiteMap.at(Site.DR), table))
                 .isInstanceOfSatisfying(
                         Resolved.class,
                         r ->
@@ -183,14 +183,12 @@ class AddressResolverTest {
             for (int i = 0; i < 10; i++) {
                 Identifier id = identifier(random);
                 AddressResolution once =
-                        AddressResolver.resolve(id, EndpointPlacement.at(Site.DR), table);
+                        AddressResolver.resolve(id, EndpointSiteMap.at(Site.DR), table);
                 if (once instanceof Resolved first) {
                     resolved++;
                     assertThat(
                                     AddressResolver.resolve(
-                                            first.identifier(),
-                                            EndpointPlacement.at(Site.DR),
-                                            table))
+                                            first.identifier(), EndpointSiteMap.at(Site.DR), table))
                             .as("seed %d: %s by %s", seed, id, table)
                             .isEqualTo(new Resolved(first.identifier(), List.of()));
                     assertThat(table.rows())

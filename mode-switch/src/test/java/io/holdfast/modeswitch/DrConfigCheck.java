@@ -106,7 +106,7 @@ public final class DrConfigCheck {
 
     private static void unmapped(AddressMap table, ClientJobs client, List<String> warnings) {
         for (Identifier identifier : client.identifiers()) {
-            if (AddressResolver.resolve(identifier, EndpointPlacement.at(Site.DR), table)
+            if (AddressResolver.resolve(identifier, EndpointSiteMap.at(Site.DR), table)
                     instanceof AddressResolution.Refused(String address, String message)) {
                 warnings.add(
                         "Critical client '"

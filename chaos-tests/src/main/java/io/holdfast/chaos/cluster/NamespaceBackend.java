@@ -31,12 +31,12 @@ public final class NamespaceBackend implements ClusterBackend {
         final Machine machine;
         final List<ProgramExit> endings = new ArrayList<>();
         boolean wanted;
-        final MachineDisk disk;
+        final FaultInjectingDisk disk;
         @Nullable ClockShift clock;
 
         Host(Machine machine) {
             this.machine = machine;
-            this.disk = new MachineDisk(machine.disk());
+            this.disk = new FaultInjectingDisk(machine.disk());
         }
     }
 

@@ -1,7 +1,7 @@
 package io.holdfast.chaos.drill;
 
 import io.holdfast.chunk.ChunkStore.TailEntry;
-import io.holdfast.chunk.DeltaPlan;
+import io.holdfast.chunk.StoreCatchUpPlan;
 import io.holdfast.chunk.folder.FolderChunkStore;
 import java.io.IOException;
 import java.nio.file.Path;
@@ -29,6 +29,7 @@ record StoreDifference(long missingAtFirst, long missingAtSecond) {
         }
         List<TailEntry> ofSecond = FolderChunkStore.readInventory(second);
         return new StoreDifference(
-                DeltaPlan.of(ofSecond, ofFirst).bytes(), DeltaPlan.of(ofFirst, ofSecond).bytes());
+                StoreCatchUpPlan.of(ofSecond, ofFirst).bytes(),
+                StoreCatchUpPlan.of(ofFirst, ofSecond).bytes());
     }
 }

@@ -30,7 +30,7 @@ final class SlowLink implements AutoCloseable {
     private record Waiting(int packet, long until) {}
 
     /** The packets of one machine. */
-    private record Line(PacketQueue queue, Deque<Waiting> waiting) {}
+    private record Line(NetfilterQueue queue, Deque<Waiting> waiting) {}
 
     /**
      * Keeps what the filters of some namespaces put into the queue of this number.
@@ -41,7 +41,7 @@ final class SlowLink implements AutoCloseable {
         this.oneWay = oneWay;
         try {
             for (long pid : pids) {
-                lines.add(new Line(PacketQueue.open(pid, queue), new ArrayDeque<>()));
+                lines.add(new Line(NetfilterQueue.open(pid, queue), new ArrayDeque<>()));
             }
         } catch (IOException | RuntimeException e) {
             lines.forEach(line -> line.queue().close());

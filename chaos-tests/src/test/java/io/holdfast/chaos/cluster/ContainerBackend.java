@@ -53,7 +53,7 @@ public final class ContainerBackend implements ClusterBackend {
     private static final class Host {
         final Machine machine;
         final Shipped holder;
-        final MachineDisk disk;
+        final FaultInjectingDisk disk;
         final List<ProgramExit> endings = new ArrayList<>();
         @Nullable Shipped program;
         int starts;
@@ -62,7 +62,7 @@ public final class ContainerBackend implements ClusterBackend {
         Host(Machine machine, Shipped holder) {
             this.machine = machine;
             this.holder = holder;
-            this.disk = new MachineDisk(machine.disk());
+            this.disk = new FaultInjectingDisk(machine.disk());
         }
     }
 

@@ -9,8 +9,8 @@ import io.holdfast.node.api.ResourceView;
 import io.holdfast.node.api.Saved;
 import io.holdfast.node.init.ClientEnrolment;
 import io.holdfast.node.init.ClientSecrets;
+import io.holdfast.node.init.DedupDomainMoveFields;
 import io.holdfast.node.init.DomainEnrolmentKey;
-import io.holdfast.node.init.DomainMoveFields;
 import io.holdfast.node.init.DomainSecret;
 import io.holdfast.standard.ClientResource;
 import io.holdfast.standard.DomainKeyResource;
@@ -100,7 +100,7 @@ final class AgentEnroller {
             for (ResourceView view :
                     cluster.read(api -> api.resources(Resource.Type.DOMAIN_KEY.word()))) {
                 DomainKeyResource other = DomainKeyResource.of(view.toResource());
-                if (DomainMoveFields.hasLeft(client, other.domain())) {
+                if (DedupDomainMoveFields.hasLeft(client, other.domain())) {
                     former.add(DomainSecret.open(other, passphrase).recoveryKey());
                 }
             }

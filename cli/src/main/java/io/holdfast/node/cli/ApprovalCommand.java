@@ -74,7 +74,7 @@ final class ApprovalCommand {
             ClusterClient cluster, CommandOutput output, Function<NodeApi, Saved<Request>> call) {
         Saved<Request> saved = cluster.write(call);
         if (saved.result().state() == ApprovalApi.State.WAITING) {
-            CommandSandbox.leavesWaiting();
+            InServerCommandRunner.leavesWaiting();
         }
         output.saved(saved, withNext(saved.result()));
         return ExitCode.DONE;

@@ -40,7 +40,7 @@ final class BootstrapCommand {
         Optional.ofNullable(holdfast.getSubcommands().get("bootstrap"))
                 .map(group -> group.getSubcommands().get("build"))
                 .ifPresent(build ->
-                        FieldOptions.add(
+                        ResourceFieldOptions.add(
                                 build.getCommandSpec(),
                                 ResourceKind.CLIENT,
                                 true,
@@ -91,7 +91,7 @@ final class BootstrapCommand {
         @Override
         int run(ClusterClient cluster, CommandOutput output) throws IOException {
             Path archive = archive();
-            boolean isNew = !FieldOptions.given(spec, ResourceKind.CLIENT).isEmpty();
+            boolean isNew = !ResourceFieldOptions.given(spec, ResourceKind.CLIENT).isEmpty();
             ClientCommand.Keyed client =
                     isNew
                             ? ClientCommand.Add.fresh(cluster, spec, name, false, passphraseFile)

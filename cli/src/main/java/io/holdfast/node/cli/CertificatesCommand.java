@@ -74,7 +74,7 @@ final class CertificatesCommand extends ApiCommand {
     static final class Renew implements Callable<Integer> {
         @Mixin private CommonOptions options = new CommonOptions();
 
-        @Mixin private MemberIssuerOptions members = new MemberIssuerOptions();
+        @Mixin private MemberCaOptions members = new MemberCaOptions();
 
         @Option(
                 names = "--days",
@@ -97,7 +97,7 @@ final class CertificatesCommand extends ApiCommand {
             CertificateAuthority issuer = members.open(context.clusterDir());
             Duration life = Duration.ofDays(days);
             TlsMaterial own = TlsMaterial.load(context.identity());
-            if (CommandSandbox.isCurrent()) {
+            if (InServerCommandRunner.isCurrent()) {
                 output.note("Your own certificate belongs to your account, and is unchanged.");
             } else {
                 own.renew(issuer.renew(own.chain().get(0), life));
@@ -139,7 +139,7 @@ final class CertificatesCommand extends ApiCommand {
                     new ArrayList<>(
                             cluster.write(api ->
                                     api.renewCertificates(new CertificateApi.Renewals(chains))));
-            if (!CommandSandbox.isCurrent()) {
+            if (!InServerCommandRunner.isCurrent()) {
                 renewed.add(own.identity().subject());
                 record(cluster, own);
                 new MethodRepository(cluster).renew();

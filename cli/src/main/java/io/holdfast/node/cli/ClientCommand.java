@@ -172,7 +172,7 @@ final class ClientCommand {
             }
             var wishes =
                     new ClientImport.Options(
-                            FieldOptions.given(spec, ResourceKind.CLIENT),
+                            ResourceFieldOptions.given(spec, ResourceKind.CLIENT),
                             invite,
                             validity,
                             clusterDir,
@@ -182,14 +182,14 @@ final class ClientCommand {
 
         /** Those of a client, but for those that have a default. */
         static void addFields(CommandSpec command) {
-            FieldOptions.add(
+            ResourceFieldOptions.add(
                     command, ResourceKind.CLIENT, true, Set.of("address", "owner", "group"));
         }
 
         private static ClientResource client(
                 ClusterClient cluster, CommandSpec spec, String name, boolean isPrivate) {
             Map<String, String> given =
-                    completed(FieldOptions.given(spec, ResourceKind.CLIENT), name, cluster);
+                    completed(ResourceFieldOptions.given(spec, ResourceKind.CLIENT), name, cluster);
             if (isPrivate) {
                 DedupDomainAssigner.namePrivateKey(given, name);
             }
@@ -269,7 +269,7 @@ final class ClientCommand {
             ClientResource client = ClientResource.of(added.toResource());
             if (invite
                     || Endpoint.parse(
-                                    FieldOptions.given(spec, ResourceKind.CLIENT)
+                                    ResourceFieldOptions.given(spec, ResourceKind.CLIENT)
                                             .getOrDefault("address", name))
                             .port()
                             .isEmpty()) {

@@ -91,7 +91,7 @@ final class ClusterClient implements AutoCloseable {
     private final TlsMaterial tls;
     private final HttpClient pool;
     private final long answerBytes =
-            CommandSandbox.isCurrent() ? CommandSandbox.ANSWER_BYTES : Long.MAX_VALUE;
+            InServerCommandRunner.isCurrent() ? InServerCommandRunner.ANSWER_BYTES : Long.MAX_VALUE;
     private final Consumer<String> notes;
 
     /** The node that took writes when all were last asked, at {@link #lookedNanos}. */

@@ -10,7 +10,7 @@ import java.util.Set;
 import java.util.stream.Collectors;
 
 /**
- * A {@link ConsoleCommand} with the values that a user has entered. Values cannot inject arguments: only the options of its form
+ * A {@link CommandFormSpec} with the values that a user has entered. Values cannot inject arguments: only the options of its form
  * fields are passed, and files are passed by content, never by name. Immutable.
  */
 public final class CommandInvocation {
@@ -27,7 +27,7 @@ public final class CommandInvocation {
     /** One option or parameter; a flag has no value. */
     private record Given(FormField input, String value) {}
 
-    private final ConsoleCommand command;
+    private final CommandFormSpec command;
     private final List<Given> given = new ArrayList<>();
     private final Map<String, String> files = new HashMap<>();
     private final Map<String, String> shown = new HashMap<>();
@@ -35,9 +35,9 @@ public final class CommandInvocation {
     /**
      * Takes the values that the offer has inputs for.
      *
-     * @param values by {@link FormField#key}. An empty one is not given, but where it takes a field away: {@link ConsoleCommand#edits}
+     * @param values by {@link FormField#key}. An empty one is not given, but where it takes a field away: {@link CommandFormSpec#edits}
      */
-    public CommandInvocation(ConsoleCommand command, Map<String, String> values) {
+    public CommandInvocation(CommandFormSpec command, Map<String, String> values) {
         this.command = command;
         for (FormField input : command.inputs()) {
             String value = values.get(input.key());
@@ -56,8 +56,8 @@ public final class CommandInvocation {
      * @throws IllegalArgumentException when it is not offered, or has no input for one of the values
      */
     public static CommandInvocation of(String words, Map<String, String> values) {
-        ConsoleCommand command =
-                ConsoleCommand.find(words)
+        CommandFormSpec command =
+                CommandFormSpec.find(words)
                         .orElseThrow(() -> new IllegalArgumentException("Not offered: " + words));
         if (!command.inputs().stream().map(FormField::key).toList().containsAll(values.keySet())) {
             throw new IllegalArgumentException(words + " does not take all of " + values.keySet());
@@ -89,7 +89,7 @@ public final class CommandInvocation {
     }
 
     /** Of which command it is. */
-    public ConsoleCommand offer() {
+    public CommandFormSpec offer() {
         return command;
     }
 

@@ -5,8 +5,8 @@ import io.holdfast.common.TerminalText;
 import io.holdfast.node.api.ResourceView;
 import io.holdfast.node.init.AgentPublicKey;
 import io.holdfast.node.init.ClusterInit;
+import io.holdfast.node.init.DedupDomainMoveFields;
 import io.holdfast.node.init.DomainEnrolmentKey;
-import io.holdfast.node.init.DomainMoveFields;
 import io.holdfast.node.resourcefile.ApplyPlan;
 import io.holdfast.node.resourcefile.ResourceKind;
 import io.holdfast.standard.ClientResource;
@@ -125,7 +125,7 @@ final class DedupDomainAssigner {
         for (Resource other : all(Resource.Type.CLIENT)) {
             if (!other.name().equals(client)
                     && (ClientResource.of(other).domainKey().equals(name)
-                            || DomainMoveFields.hasLeft(other, domain))) {
+                            || DedupDomainMoveFields.hasLeft(other, domain))) {
                 throw new CliException(
                         ExitCode.FAILED,
                         "Key "
@@ -173,7 +173,7 @@ final class DedupDomainAssigner {
             shares.put(to, share);
         }
         Resource moved =
-                DomainMoveFields.moved(
+                DedupDomainMoveFields.moved(
                         client,
                         DomainKeyResource.of(key(from)).domain(),
                         share.move(client, agents(client), cluster.identity()));
@@ -218,7 +218,7 @@ final class DedupDomainAssigner {
             if (AgentPublicKey.of(client, site)
                     .flatMap(key ->
                             DomainMoveOrders.slotFor(
-                                    DomainMoveFields.move(client).orElseThrow(), key.key()))
+                                    DedupDomainMoveFields.move(client).orElseThrow(), key.key()))
                     .isEmpty()) {
                 lines.add(
                         "Its agent at "

@@ -44,9 +44,7 @@ record EmergencyAccess(NodeConfig node, Path home, CertificateAuthority members)
                     "Use another node, or copy the folder ca there from any operator or node.");
         }
         return new EmergencyAccess(
-                node,
-                home,
-                MemberIssuerOptions.open(ClusterFolderLayout.members(home), passphrase));
+                node, home, MemberCaOptions.open(ClusterFolderLayout.members(home), passphrase));
     }
 
     /** The cluster of the node's MBR, for operator {@code passphrase@NODE}, whose key is never written. */

@@ -3,7 +3,7 @@ package io.holdfast.node.cli;
 import java.util.List;
 
 /**
- * One field of a {@link ConsoleCommand}'s form.
+ * One field of a {@link CommandFormSpec}'s form.
  *
  * @param key the index of a parameter, or an option without its dashes
  * @param option as it is typed; empty for a parameter

@@ -57,10 +57,10 @@ final class FormFieldFactory {
 
     private record Hint(String label, String values) {}
 
-    private final ConsoleCommand offer;
+    private final CommandFormSpec offer;
     private final Map<String, Hint> hints = new LinkedHashMap<>();
 
-    FormFieldFactory(ConsoleCommand offer) {
+    FormFieldFactory(CommandFormSpec offer) {
         this.offer = offer;
         for (String hint : offer.hints()) {
             String[] parts = (hint + "::").split("[=:]", -1);

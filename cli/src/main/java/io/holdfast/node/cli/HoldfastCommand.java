@@ -116,7 +116,7 @@ public final class HoldfastCommand implements Runnable {
                     GcCommand.class,
                     SiteCommand.class,
                     UpgradeCommand.class,
-                    IdentifierCommand.class,
+                    JobIdentifierCommand.class,
                     CompletionCommand.class,
                     ManCommand.class);
 

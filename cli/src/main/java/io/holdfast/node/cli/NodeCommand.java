@@ -155,7 +155,7 @@ final class NodeCommand {
         @Parameters(index = "0", paramLabel = "NODE", description = "See: holdfast status.")
         private String node = "";
 
-        @Mixin private MemberIssuerOptions members = new MemberIssuerOptions();
+        @Mixin private MemberCaOptions members = new MemberCaOptions();
         @Mixin private InviteExpiryOption validity = new InviteExpiryOption();
 
         @Option(

@@ -106,7 +106,7 @@ final class OperatorCommand {
                         "viewer, restore-operator, backup-operator, dr-operator, security-officer or administrator (the default); with :group=NAME or :domain=NAME for those clients alone. May be repeated.")
         private List<String> roles = List.of();
 
-        @Mixin private MemberIssuerOptions members = new MemberIssuerOptions();
+        @Mixin private MemberCaOptions members = new MemberCaOptions();
         @Mixin private InviteExpiryOption validity = new InviteExpiryOption();
 
         @Override

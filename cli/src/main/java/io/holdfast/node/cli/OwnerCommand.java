@@ -215,7 +215,7 @@ final class OwnerCommand {
         @Option(names = "--off", description = "Revoke the permit instead; needs no passphrase.")
         private boolean off;
 
-        @Mixin private MemberIssuerOptions members = new MemberIssuerOptions();
+        @Mixin private MemberCaOptions members = new MemberCaOptions();
 
         @Override
         int run(ClusterClient cluster, CommandOutput output)

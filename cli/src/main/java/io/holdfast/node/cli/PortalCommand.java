@@ -135,7 +135,7 @@ final class PortalCommand implements Callable<Integer> {
                         "Renew an existing portal's certificate: replace its identity folder with the new one, then restart it.")
         private boolean renew;
 
-        @Mixin private MemberIssuerOptions members = new MemberIssuerOptions();
+        @Mixin private MemberCaOptions members = new MemberCaOptions();
 
         @Override
         int run(ClusterClient cluster, CommandOutput output) throws IOException {

@@ -155,7 +155,7 @@ final class ResourceCommands {
 
         final void takeFields(CommandSpec command, boolean isNew) {
             boolean placed = kind == ResourceKind.CATALOG;
-            FieldOptions.add(
+            ResourceFieldOptions.add(
                     command,
                     kind,
                     isNew,
@@ -173,7 +173,7 @@ final class ResourceCommands {
         }
 
         final Map<String, String> given(ClusterClient cluster) {
-            Map<String, String> given = FieldOptions.given(spec, kind);
+            Map<String, String> given = ResourceFieldOptions.given(spec, kind);
             place.into(given, cluster);
             return given;
         }

@@ -76,7 +76,7 @@ final class SiteCommand {
                         "Name or address by which all machines reach it. For dr as many as site local has; the first serves catalog and storage.")
         private List<String> hosts = List.of();
 
-        @Mixin private MemberIssuerOptions members = new MemberIssuerOptions();
+        @Mixin private MemberCaOptions members = new MemberCaOptions();
         @Mixin private InviteExpiryOption validity = new InviteExpiryOption();
 
         @Option(

@@ -52,7 +52,7 @@ final class StorageNodeCommands {
         @Option(names = "--site", paramLabel = "local|dr", description = "Default: local.")
         private String site = Site.LOCAL.word();
 
-        @Mixin private MemberIssuerOptions members = new MemberIssuerOptions();
+        @Mixin private MemberCaOptions members = new MemberCaOptions();
         @Mixin private InviteExpiryOption validity = new InviteExpiryOption();
 
         @Option(

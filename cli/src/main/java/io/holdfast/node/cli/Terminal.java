@@ -15,8 +15,8 @@ interface Terminal {
     /** The terminal of this process, when a person can be asked at it; never a server's. */
     @SuppressWarnings("SystemConsoleNull") // JDK 25 answers null again when there is no terminal.
     static Optional<Terminal> find() {
-        if (CommandSandbox.isCurrent()) {
-            return Optional.of(CommandSandbox.terminal());
+        if (InServerCommandRunner.isCurrent()) {
+            return Optional.of(InServerCommandRunner.terminal());
         }
         Console console = System.console();
         return console != null && console.isTerminal()

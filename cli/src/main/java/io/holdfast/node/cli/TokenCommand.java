@@ -64,7 +64,7 @@ final class TokenCommand {
                 description = "Validity; at most 730d. Default: 90d.")
         private String valid = "90d";
 
-        @Mixin private MemberIssuerOptions members = new MemberIssuerOptions();
+        @Mixin private MemberCaOptions members = new MemberCaOptions();
 
         @Override
         int run(ClusterClient cluster, CommandOutput output) throws IOException {

@@ -176,7 +176,7 @@ final class UserCommand {
         private String role = "";
 
         @Mixin private CredentialOptions opening = new CredentialOptions();
-        @Mixin private MemberIssuerOptions members = new MemberIssuerOptions();
+        @Mixin private MemberCaOptions members = new MemberCaOptions();
 
         @Override
         int run(ClusterClient cluster, CommandOutput output) throws IOException {
@@ -215,7 +215,7 @@ final class UserCommand {
         private boolean reset;
 
         @Mixin private CredentialOptions opening = new CredentialOptions();
-        @Mixin private MemberIssuerOptions members = new MemberIssuerOptions();
+        @Mixin private MemberCaOptions members = new MemberCaOptions();
 
         @Override
         int run(ClusterClient cluster, CommandOutput output) throws IOException {

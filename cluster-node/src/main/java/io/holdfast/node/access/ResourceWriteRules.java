@@ -5,7 +5,7 @@ import io.holdfast.node.api.NodeApi;
 import io.holdfast.node.api.Requests;
 import io.holdfast.node.init.AgentPublicKey;
 import io.holdfast.node.init.ClientSecrets;
-import io.holdfast.node.init.DomainMoveFields;
+import io.holdfast.node.init.DedupDomainMoveFields;
 import io.holdfast.node.init.Invitation;
 import io.holdfast.node.service.DestructiveChanges;
 import io.holdfast.node.state.ClientOwnership;
@@ -198,8 +198,8 @@ final class ResourceWriteRules {
         return List.of(
                 agentKeys(client),
                 ClientSecrets.fields(client),
-                client.optional().getOrDefault(DomainMoveFields.MOVE, ""),
-                DomainMoveFields.former(client),
+                client.optional().getOrDefault(DedupDomainMoveFields.MOVE, ""),
+                DedupDomainMoveFields.former(client),
                 ClientResource.of(client).domainKey());
     }
 

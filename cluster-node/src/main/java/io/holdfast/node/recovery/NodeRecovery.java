@@ -28,7 +28,7 @@ import io.holdfast.node.site.PostRecoveryStart;
 import io.holdfast.node.stores.CatalogLocation;
 import io.holdfast.node.stores.CatalogRowBuilder;
 import io.holdfast.node.stores.StateBackupFile;
-import io.holdfast.replication.raft.StorageAdmission;
+import io.holdfast.replication.raft.RaftLogEligibility;
 import io.holdfast.replication.raft.StorageIncarnation;
 import io.holdfast.replication.site.NodeDescription;
 import io.holdfast.replication.state.ClusterState;
@@ -176,7 +176,7 @@ final class NodeRecovery {
 
     void run(Consumer<String> confirm) throws IOException, ConfigException, InterruptedException {
         try (RecoveredNodeFolder home = new RecoveredNodeFolder(wish.folder(), self);
-                SurvivingNodes others = new SurvivingNodes(keys, self, clock)) {
+                SurvivingNodeClient others = new SurvivingNodeClient(keys, self, clock)) {
             requireFree();
             RecoveryPlan plan = look(others);
             findings.say(
@@ -195,7 +195,7 @@ final class NodeRecovery {
     /** Nobody else runs as this node, or has its store. */
     private void requireFree() throws IOException {
         NodeAddress node = mbr.node(self).orElseThrow();
-        if (SurvivingNodes.listens(node)) {
+        if (SurvivingNodeClient.listens(node)) {
             throw RecoveryPlan.refused(
                     self,
                     "something listens at " + node.site(),
@@ -220,7 +220,7 @@ final class NodeRecovery {
         FolderChunkStore.requireUnused(store.get());
     }
 
-    private RecoveryPlan look(SurvivingNodes others) throws IOException {
+    private RecoveryPlan look(SurvivingNodeClient others) throws IOException {
         findings.progress("Asking the other nodes of cluster " + mbr.name());
         answers = others.ask(mbr.others(self));
         for (NodeDescription answer : answers) {
@@ -264,7 +264,7 @@ final class NodeRecovery {
 
     /** @return the node that leads then */
     private NodeDescription failOver(
-            SurvivingNodes others, NodeDescription taker, Consumer<String> confirm)
+            SurvivingNodeClient others, NodeDescription taker, Consumer<String> confirm)
             throws IOException, InterruptedException {
         confirm.accept(
                 "No site is active. Site "
@@ -306,7 +306,7 @@ final class NodeRecovery {
                 "Repeat this command.");
     }
 
-    private void join(RecoveredNodeFolder home, SurvivingNodes others, NodeDescription leader)
+    private void join(RecoveredNodeFolder home, SurvivingNodeClient others, NodeDescription leader)
             throws IOException, ConfigException {
         LogTail active = others.record(leader);
         ClusterState state = active.materialize();
@@ -484,7 +484,7 @@ final class NodeRecovery {
         }
     }
 
-    private void follow(RecoveredNodeFolder home, SurvivingNodes others, NodeDescription first)
+    private void follow(RecoveredNodeFolder home, SurvivingNodeClient others, NodeDescription first)
             throws IOException, ConfigException {
         LogTail tail = others.record(first);
         ClusterState state = tail.materialize();
@@ -514,7 +514,7 @@ final class NodeRecovery {
     private static void standBy(NodeConfig config, LogTail tail, Epoch promise) throws IOException {
         Path raft = config.data().resolve("raft");
         var _ = StorageIncarnation.readOrCreate(raft, UUID::randomUUID);
-        StorageAdmission.of(raft).admit();
+        RaftLogEligibility.of(raft).admit();
         PostRecoveryStart.keep(config.data(), tail);
         stand(config, "STANDBY", tail, promise);
     }

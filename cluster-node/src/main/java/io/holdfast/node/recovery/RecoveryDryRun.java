@@ -107,7 +107,8 @@ final class RecoveryDryRun {
     private LogTail fromNodes() throws IOException {
         List<NodeAddress> nodes = keys.mbr().others("");
         findings.progress("Asking the nodes");
-        try (SurvivingNodes others = new SurvivingNodes(keys, nodes.getFirst().id(), clock)) {
+        try (SurvivingNodeClient others =
+                new SurvivingNodeClient(keys, nodes.getFirst().id(), clock)) {
             List<NodeDescription> answers = others.ask(nodes);
             NodeDescription newest =
                     answers.stream()
@@ -155,7 +156,7 @@ final class RecoveryDryRun {
     }
 
     private Optional<CatalogStatus> catalog(
-            SurvivingNodes others, List<NodeDescription> answers, Endpoint at) {
+            SurvivingNodeClient others, List<NodeDescription> answers, Endpoint at) {
         String why = "its node does not answer";
         for (NodeDescription answer : answers) {
             try {

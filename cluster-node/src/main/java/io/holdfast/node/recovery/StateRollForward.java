@@ -4,13 +4,13 @@ import io.holdfast.chunk.PieceHeader;
 import io.holdfast.node.jobs.JobPlanner;
 import io.holdfast.node.state.StateQueries;
 import io.holdfast.node.stores.CatalogRowBuilder;
-import io.holdfast.replication.state.ApplyResult;
 import io.holdfast.replication.state.ClusterState;
 import io.holdfast.replication.state.CommandEntry;
 import io.holdfast.replication.state.CommandReply;
 import io.holdfast.replication.state.JobRecord;
 import io.holdfast.replication.state.JobState;
 import io.holdfast.replication.state.JobTotals;
+import io.holdfast.replication.state.LogEntryResult;
 import io.holdfast.replication.state.LogTail;
 import io.holdfast.replication.state.StateCommand;
 import io.holdfast.replication.state.VersionedResource;
@@ -152,7 +152,7 @@ final class StateRollForward {
 
     /** Any other change; one that is refused is a problem. */
     void apply(StateCommand command) {
-        ApplyResult applied =
+        LogEntryResult applied =
                 state.apply(
                         new CommandEntry(ids.get(), state.epoch(), nowMicros, command), ++index);
         state = applied.state();

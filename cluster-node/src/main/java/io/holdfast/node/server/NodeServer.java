@@ -47,13 +47,13 @@ import io.holdfast.node.service.GroupRestoreService;
 import io.holdfast.node.service.HealthCollector;
 import io.holdfast.node.service.InvitationService;
 import io.holdfast.node.service.JobSearch;
-import io.holdfast.node.service.LeaderAckAdapter;
 import io.holdfast.node.service.NodeMetrics;
 import io.holdfast.node.service.NodeService;
 import io.holdfast.node.service.OwnerHealthFacts;
 import io.holdfast.node.service.PieceListService;
 import io.holdfast.node.service.SearchIndexScheduler;
 import io.holdfast.node.service.StatusService;
+import io.holdfast.node.service.WriteAckSource;
 import io.holdfast.node.signin.PortalSignInService;
 import io.holdfast.node.signin.SessionManager;
 import io.holdfast.node.site.AppliedStateListener;
@@ -80,7 +80,7 @@ import io.holdfast.node.view.HealthChecks.Fact;
 import io.holdfast.node.view.MethodHealthChecks;
 import io.holdfast.replication.raft.RaftHost;
 import io.holdfast.replication.raft.RaftListener;
-import io.holdfast.replication.raft.StorageAdmission;
+import io.holdfast.replication.raft.RaftLogEligibility;
 import io.holdfast.replication.raft.StorageIncarnation;
 import io.holdfast.replication.site.HostHealthReport;
 import io.holdfast.replication.site.NodeStatus;
@@ -208,7 +208,7 @@ final class NodeServer implements AutoCloseable {
         // Raft, and what listens to it.
         Path raftFolder = config.data().resolve("raft");
         UUID incarnation = StorageIncarnation.readOrCreate(raftFolder, UUID::randomUUID);
-        StorageAdmission admission = StorageAdmission.of(raftFolder);
+        RaftLogEligibility admission = RaftLogEligibility.of(raftFolder);
         AtomicReference<RaftHost> raftRef = new AtomicReference<>();
         PeerMonitor watch =
                 new PeerMonitor(
@@ -401,8 +401,7 @@ final class NodeServer implements AutoCloseable {
         handler.bind(controller);
         WriteAckWaiter acks =
                 new WriteAckWaiter(
-                        new LeaderAckAdapter(log, controller, clock),
-                        config.replication().degrade());
+                        new WriteAckSource(log, controller, clock), config.replication().degrade());
         services.overdueWhile(acks::isOverdue);
         var pool = TlsIdentity.pool(tls);
         Function<Endpoint, NodeApi> nodes =

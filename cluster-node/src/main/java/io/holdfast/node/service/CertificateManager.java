@@ -16,7 +16,7 @@ import io.holdfast.node.config.NodeConfig;
 import io.holdfast.node.init.AgentCertIssuer;
 import io.holdfast.node.init.AgentPublicKey;
 import io.holdfast.node.init.ClusterInit;
-import io.holdfast.node.init.DomainMoveFields;
+import io.holdfast.node.init.DedupDomainMoveFields;
 import io.holdfast.node.jobs.AgentReportLimits;
 import io.holdfast.node.jobs.DomainMoveDelivery;
 import io.holdfast.node.state.IdleBackoff;
@@ -99,7 +99,7 @@ public final class CertificateManager implements AutoCloseable {
     private @Nullable List<VersionedResource> clientsBefore;
     private volatile @Nullable Endings endings;
     private final Semaphore dialling = new Semaphore(AT_ONCE);
-    private final CertificatePollSchedule pace = new CertificatePollSchedule();
+    private final AgentCertPollThrottle pace = new AgentCertPollThrottle();
 
     /** Of the revocations, in the round before. */
     private String digestBefore;
@@ -242,7 +242,7 @@ public final class CertificateManager implements AutoCloseable {
 
     /** Changes when there is something new to tell a client's agent. */
     private static String news(String revocationsDigest, Resource client) {
-        String move = client.optional().get(DomainMoveFields.MOVE);
+        String move = client.optional().get(DedupDomainMoveFields.MOVE);
         return move == null ? revocationsDigest : revocationsDigest + " " + move.hashCode();
     }
 

@@ -8,10 +8,10 @@ import io.holdfast.node.jobs.ClientUploadQuota;
 import io.holdfast.node.state.StateQueries;
 import io.holdfast.node.view.ApiViews;
 import io.holdfast.node.view.BackupFreshness;
-import io.holdfast.replication.state.ApplyResult;
 import io.holdfast.replication.state.ClusterState;
 import io.holdfast.replication.state.CommandEntry;
 import io.holdfast.replication.state.CommandReply;
+import io.holdfast.replication.state.LogEntryResult;
 import io.holdfast.replication.state.StateCommand;
 import io.holdfast.standard.ClientResource;
 import io.holdfast.standard.Identifier;
@@ -55,7 +55,7 @@ final class ChangeImpact {
         void take(String what, StateCommand command, List<ForecastView.Refusal> refused) {
             CommandEntry entry =
                     new CommandEntry(new UUID(0, index), state.epoch(), nowMicros, command);
-            ApplyResult applied = state.apply(entry, index++);
+            LogEntryResult applied = state.apply(entry, index++);
             state = applied.state();
             if (applied.reply() instanceof CommandReply.Refused refusal) {
                 refused.add(new ForecastView.Refusal(what, refusal.message(), refusal.next()));

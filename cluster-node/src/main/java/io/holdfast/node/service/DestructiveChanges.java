@@ -6,7 +6,7 @@ import io.holdfast.node.api.ForecastView;
 import io.holdfast.node.api.Requests;
 import io.holdfast.node.api.ResourceView;
 import io.holdfast.node.init.ClientSecrets;
-import io.holdfast.node.init.DomainMoveFields;
+import io.holdfast.node.init.DedupDomainMoveFields;
 import io.holdfast.node.jobs.ClientUploadQuota;
 import io.holdfast.node.state.StateQueries;
 import io.holdfast.node.state.StateQueries.Client;
@@ -209,13 +209,13 @@ public final class DestructiveChanges {
         Resource to = resource(after, now);
         boolean moves = !was.view().domainKey().equals(now.view().domainKey());
         if (!ClientSecrets.fields(to).entrySet().containsAll(ClientSecrets.fields(from).entrySet())
-                || !DomainMoveFields.former(to).containsAll(DomainMoveFields.former(from))
-                || (moves && !DomainMoveFields.hasLeft(to, before.key(was).domain()))) {
+                || !DedupDomainMoveFields.former(to).containsAll(DedupDomainMoveFields.former(from))
+                || (moves && !DedupDomainMoveFields.hasLeft(to, before.key(was).domain()))) {
             found.add("The record would lose keys of");
         } else if (moves
                 || !Objects.equals(
-                        from.optional().get(DomainMoveFields.MOVE),
-                        to.optional().get(DomainMoveFields.MOVE))) {
+                        from.optional().get(DedupDomainMoveFields.MOVE),
+                        to.optional().get(DedupDomainMoveFields.MOVE))) {
             found.add("Moved to another dedup domain");
         }
         return found;

@@ -83,7 +83,7 @@ public final class OwnerNotifier {
                                     new StateCommand.DeleteResource(id, StateCommand.ANY_VERSION)));
         }
         Optional<Duration> gather =
-                OwnerInputService.ways(state)
+                OwnerSubmissionService.ways(state)
                         .map(alert -> AlertResource.of(alert).gather())
                         .min(Comparator.naturalOrder());
         List<VersionedResource> portals = state.resources(Resource.Type.PORTAL);
@@ -153,7 +153,7 @@ public final class OwnerNotifier {
             return Optional.empty();
         }
         long until = news.getLast().micros();
-        String to = OwnerInputService.address(seal, account.id(), kept);
+        String to = OwnerSubmissionService.address(seal, account.id(), kept);
         OwnerMessage letter =
                 new OwnerMessage(
                         UUID.nameUUIDFromBytes(
@@ -166,7 +166,7 @@ public final class OwnerNotifier {
                                         new OwnerMessage.Line(
                                                 item.kind(), item.text(), item.page()))
                                 .toList());
-        return OwnerInputService.way(state, to)
+        return OwnerSubmissionService.way(state, to)
                 .map(alert ->
                         new Due(
                                 account.id(),

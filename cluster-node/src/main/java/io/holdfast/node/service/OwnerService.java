@@ -51,7 +51,7 @@ public final class OwnerService implements OwnerApi {
     private final ClusterStateStore log;
     private final PieceApi pieces;
     private final RestoreTestVerdicts verdicts;
-    private final OwnerInputService desk;
+    private final OwnerSubmissionService desk;
     private final SealingKey seal;
     private final InstantSource clock;
 
@@ -63,7 +63,7 @@ public final class OwnerService implements OwnerApi {
             TlsMaterial tls,
             SealingKey seal,
             InstantSource clock) {
-        this.desk = new OwnerInputService(log, seal, clock);
+        this.desk = new OwnerSubmissionService(log, seal, clock);
         this.seal = seal;
         this.router = router;
         this.log = log;

@@ -8,7 +8,7 @@ import io.holdfast.node.api.ClientView;
 import io.holdfast.node.api.ForecastView;
 import io.holdfast.node.api.Requests;
 import io.holdfast.node.api.ResourceView;
-import io.holdfast.node.init.DomainMoveFields;
+import io.holdfast.node.init.DedupDomainMoveFields;
 import io.holdfast.node.init.Invitation;
 import io.holdfast.node.init.SsoConfig;
 import io.holdfast.node.resourcefile.ResourceKind;
@@ -184,7 +184,7 @@ final class ResourceService {
             Resource read = ResourceFields.canonical(resource);
             if (read.type() == Resource.Type.CLIENT) {
                 requirePatterns(ClientResource.of(read));
-                var _ = DomainMoveFields.move(read).map(DomainMoveOrders::terms);
+                var _ = DedupDomainMoveFields.move(read).map(DomainMoveOrders::terms);
             }
             // Older nodes read only the canonical form of what people type.
             return ResourceKind.of(read.type()).isPresent() ? read : resource;
@@ -258,7 +258,7 @@ final class ResourceService {
     private void requireNoFormerClient(Resource key) {
         UUID domain = DomainKeyResource.of(key).domain();
         for (VersionedResource client : log.state().resources(Resource.Type.CLIENT)) {
-            if (DomainMoveFields.hasLeft(client.resource(), domain)) {
+            if (DedupDomainMoveFields.hasLeft(client.resource(), domain)) {
                 throw new ApiException(
                         ApiException.Kind.REFUSED,
                         "Refused: key '%s' cannot be removed: client '%s' had it, and needs it for its older backups and for a new enrolment"

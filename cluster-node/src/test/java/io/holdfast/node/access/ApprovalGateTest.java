@@ -15,7 +15,7 @@ import io.holdfast.node.api.ResourceView;
 import io.holdfast.node.api.SiteApi;
 import io.holdfast.node.api.StatusView;
 import io.holdfast.node.console.approvals.ApprovalQueuePage;
-import io.holdfast.node.init.DomainMoveFields;
+import io.holdfast.node.init.DedupDomainMoveFields;
 import io.holdfast.node.jobs.DeviceFleet;
 import io.holdfast.node.rest.FakeNodeApi;
 import io.holdfast.node.state.TestCluster;
@@ -217,7 +217,7 @@ class ApprovalGateTest {
         UUID before =
                 DomainKeyResource.of(fixture.view("domain-key", "main").toResource()).domain();
         Resource moved =
-                DomainMoveFields.moved(
+                DedupDomainMoveFields.moved(
                         www.with("domainKey", "payroll").toResource(),
                         before,
                         DomainMove.newBuilder().setSignature(ByteString.copyFromUtf8("x")).build());

@@ -8,10 +8,10 @@ import io.holdfast.node.api.AuditApi;
 import io.holdfast.node.api.AuditView;
 import io.holdfast.node.api.Caller;
 import io.holdfast.node.api.Origin;
-import io.holdfast.replication.state.ApplyResult;
 import io.holdfast.replication.state.ClusterState;
 import io.holdfast.replication.state.CommandEntry;
 import io.holdfast.replication.state.CommandReply;
+import io.holdfast.replication.state.LogEntryResult;
 import io.holdfast.replication.state.StateCommand;
 import io.holdfast.standard.Deed;
 import io.holdfast.standard.Epoch;
@@ -43,7 +43,7 @@ final class MemoryCluster implements AutoCloseable {
     }
 
     void apply(Epoch epoch, StateCommand command) {
-        ApplyResult applied =
+        LogEntryResult applied =
                 state.apply(
                         new CommandEntry(
                                 UUID.randomUUID(), epoch, now.toEpochMilli() * 1000, command),

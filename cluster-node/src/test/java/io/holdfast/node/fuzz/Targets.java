@@ -50,10 +50,10 @@ import io.holdfast.node.state.TestCluster;
 import io.holdfast.node.stores.StateBackupFile;
 import io.holdfast.replication.proto.cluster.v1.Entry;
 import io.holdfast.replication.proto.cluster.v1.State;
-import io.holdfast.replication.state.ApplyResult;
 import io.holdfast.replication.state.ClusterState;
 import io.holdfast.replication.state.CommandEntry;
 import io.holdfast.replication.state.DivergenceReport;
+import io.holdfast.replication.state.LogEntryResult;
 import io.holdfast.replication.state.LogTail;
 import io.holdfast.replication.state.UnknownVersionException;
 import io.holdfast.standard.AlertResource;
@@ -668,7 +668,7 @@ final class Targets {
     /** What is in the log is applied by every node: a command that breaks one breaks all. */
     private static void apply(ClusterState state, CommandEntry entry) {
         try {
-            ApplyResult applied =
+            LogEntryResult applied =
                     state.apply(
                             new CommandEntry(
                                     entry.operation(),

@@ -25,13 +25,13 @@ import io.holdfast.node.state.StateQueries;
 import io.holdfast.node.stores.CatalogLocation;
 import io.holdfast.node.stores.StateBackupFile;
 import io.holdfast.replication.raft.SnapshotInstaller;
-import io.holdfast.replication.state.ApplyResult;
 import io.holdfast.replication.state.ClusterState;
 import io.holdfast.replication.state.CommandEntry;
 import io.holdfast.replication.state.CommandReply;
 import io.holdfast.replication.state.JobRecord;
 import io.holdfast.replication.state.JobState;
 import io.holdfast.replication.state.JobTotals;
+import io.holdfast.replication.state.LogEntryResult;
 import io.holdfast.replication.state.LogTail;
 import io.holdfast.replication.state.StateCommand;
 import io.holdfast.replication.state.VersionedResource;
@@ -377,7 +377,7 @@ public final class HistorySeeder {
     }
 
     private void apply(StateCommand command) {
-        ApplyResult applied =
+        LogEntryResult applied =
                 state.apply(
                         new CommandEntry(new UUID(14, ++index), state.epoch(), now, command),
                         index);

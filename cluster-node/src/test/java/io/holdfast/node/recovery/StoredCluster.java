@@ -19,13 +19,13 @@ import io.holdfast.node.init.ResourceSeedFile;
 import io.holdfast.node.jobs.JobPlanner;
 import io.holdfast.node.state.StateQueries;
 import io.holdfast.node.stores.StateBackupWriter;
-import io.holdfast.replication.state.ApplyResult;
 import io.holdfast.replication.state.ClusterState;
 import io.holdfast.replication.state.CommandEntry;
 import io.holdfast.replication.state.CommandReply;
 import io.holdfast.replication.state.JobRecord;
 import io.holdfast.replication.state.JobState;
 import io.holdfast.replication.state.JobTotals;
+import io.holdfast.replication.state.LogEntryResult;
 import io.holdfast.replication.state.LogTail;
 import io.holdfast.replication.state.ReferentialIntegrity;
 import io.holdfast.replication.state.StateCommand;
@@ -137,7 +137,7 @@ public final class StoredCluster implements AutoCloseable {
     }
 
     void apply(StateCommand command) {
-        ApplyResult applied =
+        LogEntryResult applied =
                 state.apply(
                         new CommandEntry(
                                 UUID.randomUUID(),

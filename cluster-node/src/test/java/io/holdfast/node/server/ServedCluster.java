@@ -11,7 +11,7 @@ import io.grpc.netty.shaded.io.grpc.netty.GrpcSslContexts;
 import io.grpc.netty.shaded.io.grpc.netty.NettyChannelBuilder;
 import io.grpc.netty.shaded.io.netty.handler.ssl.SslContextBuilder;
 import io.holdfast.agent.config.AgentConfig;
-import io.holdfast.agent.config.AgentKeys;
+import io.holdfast.agent.config.ClientKeysFile;
 import io.holdfast.agent.proto.v1.EpochNamespace;
 import io.holdfast.agent.proto.v1.MediaAgentGrpc;
 import io.holdfast.agent.proto.v1.RequestContext;
@@ -99,7 +99,7 @@ public final class ServedCluster implements AutoCloseable {
         save(pki.of(PeerIdentity.STORAGE, "l1"), home.resolve("storage-identity"));
         save(pki.of(PeerIdentity.REHEARSAL, "l1"), home.resolve("rehearsal-identity"));
         save(pki.of(PeerIdentity.AGENT, "client"), folder.resolve("agent/identity"));
-        AgentKeys.save(
+        ClientKeysFile.save(
                 ClientKeys.create(
                         new UUID(1, 1),
                         new UUID(1, 2),

@@ -4,7 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.holdfast.agent.config.AgentConfig;
-import io.holdfast.agent.config.AgentKeys;
+import io.holdfast.agent.config.ClientKeysFile;
 import io.holdfast.agent.service.AgentServer;
 import io.holdfast.node.api.ApiException;
 import io.holdfast.node.api.CertificateApi;
@@ -160,7 +160,7 @@ class CertificateManagerTest {
         record.put(recorded);
         agents.certify((_, site) -> certify(site));
         for (Path agent : agents.folders()) {
-            AgentKeys.save(TestCluster.keys(CLIENT), agent.resolve("identity"));
+            ClientKeysFile.save(TestCluster.keys(CLIENT), agent.resolve("identity"));
         }
         return agents.folders().getFirst();
     }

@@ -2,7 +2,7 @@ package io.holdfast.node.service;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
-import io.holdfast.agent.config.AgentKeys;
+import io.holdfast.agent.config.ClientKeysFile;
 import io.holdfast.chunk.ChunkSealer;
 import io.holdfast.chunk.ClientKeys;
 import io.holdfast.chunk.FileAttributes;
@@ -65,7 +65,8 @@ public final class FileSearchSeeder {
     /** CLUSTER-FOLDER CLIENT FILES BACKUPS. */
     public static void main(String[] args) throws Exception {
         Path cluster = Path.of(args[0]);
-        ClientKeys keys = AgentKeys.load(cluster.resolve("agents/" + args[1] + "-local/identity"));
+        ClientKeys keys =
+                ClientKeysFile.load(cluster.resolve("agents/" + args[1] + "-local/identity"));
         DeviceResource device =
                 ResourceSeedFile.read(cluster.resolve("resources.json")).stream()
                         .filter(r -> r.type() == Resource.Type.DEVICE)

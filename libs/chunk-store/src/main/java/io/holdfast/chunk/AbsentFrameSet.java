@@ -26,16 +26,16 @@ final class AbsentFrameSet {
 
     private final MessageDigest sha256 = Frame.sha256();
     private final byte[] salt = UUID.randomUUID().toString().getBytes(StandardCharsets.US_ASCII);
-    private final ClientFrameScope.Frames frames;
+    private final ClientVisibleFrames.Frames frames;
     private final FrameSet parents;
     private final int most;
 
     /** @param parents each of them that has children is read, when the first question comes */
-    AbsentFrameSet(ClientFrameScope.Frames frames, FrameSet parents) {
+    AbsentFrameSet(ClientVisibleFrames.Frames frames, FrameSet parents) {
         this(frames, parents, MOST);
     }
 
-    AbsentFrameSet(ClientFrameScope.Frames frames, FrameSet parents, int most) {
+    AbsentFrameSet(ClientVisibleFrames.Frames frames, FrameSet parents, int most) {
         this.frames = frames;
         this.parents = parents;
         this.most = most;

@@ -40,7 +40,7 @@ public final class ChunkSealer implements AutoCloseable {
     private final FrameEncoder encoder;
     private final Mac data;
     private final Mac node;
-    private final ChunkFingerprints fingerprints;
+    private final PlaintextFingerprinter fingerprints;
 
     /** A chunk as it is stored, and what it takes to read it. The array is the receiver's. */
     @SuppressWarnings("ArrayRecordComponent") // never compared
@@ -60,7 +60,7 @@ public final class ChunkSealer implements AutoCloseable {
         this.encoder = new FrameEncoder(keys.domain(), compresses);
         this.data = keys.dataMac();
         this.node = keys.nodeMac();
-        this.fingerprints = new ChunkFingerprints(keys);
+        this.fingerprints = new PlaintextFingerprinter(keys);
     }
 
     static Cipher cipher() {

@@ -56,7 +56,7 @@ public interface ChunkStore extends AutoCloseable {
      *
      * @param session whose pins the frames get
      */
-    ClientFrameScope.Frames frames(UUID session);
+    ClientVisibleFrames.Frames frames(UUID session);
 
     /**
      * Like {@link #frames}, with read repair from another store where one is known. Not for rehearsals, since a real disaster
@@ -64,7 +64,7 @@ public interface ChunkStore extends AutoCloseable {
      *
      * @param budget pays for fetched frames that the store did not have
      */
-    default ClientFrameScope.Frames mendedFrames(UUID session, FrameRepairer.Budget budget) {
+    default ClientVisibleFrames.Frames mendedFrames(UUID session, FrameRepairer.Budget budget) {
         return frames(session);
     }
 

@@ -66,7 +66,7 @@ public final class FrameRepairer {
     private final Function<PieceHeader, Budget> budgets;
 
     /** Only to look frames up, which pins none. */
-    private final ClientFrameScope.Frames frames;
+    private final ClientVisibleFrames.Frames frames;
 
     private final AtomicLong mended = new AtomicLong();
 

@@ -93,7 +93,7 @@ public final class ManifestReader {
     }
 
     /** A node that was read and checked: its body, and what the numbers in it mean. */
-    private record Read(Reference id, Node body, NodeChildren children, long memory) {}
+    private record Read(Reference id, Node body, ManifestChildRefs children, long memory) {}
 
     /** The entries of a directory, in order of names. */
     public interface EntryIterator extends Iterator<ManifestEntry> {
@@ -198,7 +198,7 @@ public final class ManifestReader {
                             + ManifestWriter.VERSION);
         }
         try {
-            NodeChildren children = new NodeChildren(opened.children(), node.getKeys());
+            ManifestChildRefs children = new ManifestChildRefs(opened.children(), node.getKeys());
             switch (node.getBodyCase()) {
                 case DIRECTORY -> {}
                 case CONTENT -> children.check(node.getContent().getChunksList());
@@ -249,7 +249,7 @@ public final class ManifestReader {
         return memory;
     }
 
-    private static void checkIndex(NodeChildren children, NodeIndex index)
+    private static void checkIndex(ManifestChildRefs children, NodeIndex index)
             throws StoreException.Corrupt {
         if (index.getPartsCount() == 0) {
             throw new StoreException.Corrupt("an index without parts");
@@ -335,7 +335,7 @@ public final class ManifestReader {
     }
 
     /** A copy: an entry may wait long, and must not keep its node in memory. */
-    private static List<Reference> inline(NodeChildren children, Entry entry)
+    private static List<Reference> inline(ManifestChildRefs children, Entry entry)
             throws StoreException.Corrupt {
         Reference[] chunks = new Reference[entry.getContentCount()];
         if (chunks.length > ManifestWriter.Limits.DEFAULT.inlineChunks()) {

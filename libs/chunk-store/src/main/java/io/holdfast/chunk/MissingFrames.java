@@ -7,12 +7,12 @@ import java.util.function.IntPredicate;
 
 /** Looks up the frames that one walk of a manifest needs, and collects those that are missing. Not thread-safe. */
 final class MissingFrames {
-    private final ClientFrameScope.Frames frames;
+    private final ClientVisibleFrames.Frames frames;
     private final IntPredicate visible;
     private final Set<ChunkId> missing = new LinkedHashSet<>();
 
     /** @param visible whether the walk may know the frame of this number; any other counts as missing */
-    MissingFrames(ClientFrameScope.Frames frames, IntPredicate visible) {
+    MissingFrames(ClientVisibleFrames.Frames frames, IntPredicate visible) {
         this.frames = frames;
         this.visible = visible;
     }

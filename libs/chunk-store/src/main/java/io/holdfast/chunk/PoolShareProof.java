@@ -57,13 +57,16 @@ public final class PoolShareProof {
      *
      * @throws StoreException.Corrupt when the root is no NODE, or a PIECE is below it; said by the owner of that frame
      */
-    public static Answer walk(ChunkId root, ClientFrameScope.Frames frames, Request question)
+    public static Answer walk(ChunkId root, ClientVisibleFrames.Frames frames, Request question)
             throws IOException {
         return walk(root, frames, new MissingFrames(frames, _ -> true), question);
     }
 
     static Answer walk(
-            ChunkId root, ClientFrameScope.Frames frames, MissingFrames missing, Request question)
+            ChunkId root,
+            ClientVisibleFrames.Frames frames,
+            MissingFrames missing,
+            Request question)
             throws IOException {
         Walk walk = new Walk(frames, missing, question);
         int top = walk.meet(root, question.owns().test(root));
@@ -75,7 +78,7 @@ public final class PoolShareProof {
     }
 
     private static final class Walk {
-        private final ClientFrameScope.Frames frames;
+        private final ClientVisibleFrames.Frames frames;
         private final MissingFrames missing;
         private final Request question;
         private final MessageDigest sha256 = Frame.sha256();
@@ -86,7 +89,7 @@ public final class PoolShareProof {
         private final MarkQueue waiting = new MarkQueue();
         private long nodes;
 
-        Walk(ClientFrameScope.Frames frames, MissingFrames missing, Request question) {
+        Walk(ClientVisibleFrames.Frames frames, MissingFrames missing, Request question) {
             this.frames = frames;
             this.missing = missing;
             this.question = question;

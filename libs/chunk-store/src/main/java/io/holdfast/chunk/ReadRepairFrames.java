@@ -7,13 +7,13 @@ import java.util.Optional;
 /**
  * A session's frames with read repair: a damaged or missing one is fetched from the other site and stored again.
  */
-public final class ReadRepairFrames extends ClientFrameScope.ForwardingFrames {
+public final class ReadRepairFrames extends ClientVisibleFrames.ForwardingFrames {
     private final FrameRepairer repairer;
     private final FrameRepairer.Budget budget;
 
     /** Lends what {@code lent} does; frames that were not here are kept as far as {@code budget} has room. */
     public ReadRepairFrames(
-            ClientFrameScope.Frames lent, FrameRepairer repairer, FrameRepairer.Budget budget) {
+            ClientVisibleFrames.Frames lent, FrameRepairer repairer, FrameRepairer.Budget budget) {
         super(lent);
         this.repairer = repairer;
         this.budget = budget;

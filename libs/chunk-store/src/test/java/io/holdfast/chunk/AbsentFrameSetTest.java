@@ -15,7 +15,7 @@ class AbsentFrameSetTest {
     }
 
     /** One node, of which no child is here. */
-    private static final class Node extends ClientFrameScope.ForwardingFrames {
+    private static final class Node extends ClientVisibleFrames.ForwardingFrames {
         final AbsentFrameSet named;
         private final int children;
         int reads;

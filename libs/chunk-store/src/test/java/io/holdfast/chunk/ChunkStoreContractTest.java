@@ -348,7 +348,7 @@ public abstract class ChunkStoreContractTest {
         return frames;
     }
 
-    private void send(ClientFrameScope view, byte[] frame) throws Exception {
+    private void send(ClientVisibleFrames view, byte[] frame) throws Exception {
         view.append(frame, 0, frame.length);
         store.sync();
     }
@@ -358,8 +358,8 @@ public abstract class ChunkStoreContractTest {
     void aViewKnowsAFrameThatItSentOnceThatIsDurable() throws Exception {
         List<byte[]> frames = new ArrayList<>(Samples.pieceFrames(7, 1));
         byte[] piece = frames.removeLast();
-        ClientFrameScope view =
-                new ClientFrameScope(store.frames(OTHER), List.of(), Optional.empty());
+        ClientVisibleFrames view =
+                new ClientVisibleFrames(store.frames(OTHER), List.of(), Optional.empty());
         for (byte[] frame : frames) {
             view.append(frame, 0, frame.length);
         }
@@ -375,8 +375,8 @@ public abstract class ChunkStoreContractTest {
     void aViewKnowsItsPiecesAndWhatItSentAndNothingElse() throws Exception {
         List<byte[]> own = committed(5, 20);
         List<byte[]> others = committed(6, 20);
-        ClientFrameScope view =
-                new ClientFrameScope(
+        ClientVisibleFrames view =
+                new ClientVisibleFrames(
                         store.frames(OTHER), List.of(Samples.id(own.getLast())), Optional.empty());
         List<ChunkId> ids = own.stream().map(Samples::id).toList();
         assertThat(view.missing(ids).isEmpty()).isTrue();
@@ -393,14 +393,14 @@ public abstract class ChunkStoreContractTest {
     @Test
     void whatOthersHaveIsNotPinnedByAskingForIt() throws Exception {
         List<ChunkId> foreign = committed(6, 20).stream().map(Samples::id).toList();
-        ClientFrameScope.Frames frames =
-                new ClientFrameScope.ForwardingFrames(store.frames(OTHER)) {
+        ClientVisibleFrames.Frames frames =
+                new ClientVisibleFrames.ForwardingFrames(store.frames(OTHER)) {
                     @Override
                     public int number(ChunkId id) {
                         throw new AssertionError("pinned " + id);
                     }
                 };
-        ClientFrameScope view = new ClientFrameScope(frames, List.of(), Optional.empty());
+        ClientVisibleFrames view = new ClientVisibleFrames(frames, List.of(), Optional.empty());
         assertThat(view.add(foreign, of(OTHER)).isEmpty()).isTrue();
         assertThat(view.missing(foreign).cardinality()).isEqualTo(foreign.size());
         assertThatThrownBy(() -> view.read(foreign.getFirst()))
@@ -410,8 +410,8 @@ public abstract class ChunkStoreContractTest {
     @Test
     void aViewCommitsOnlyWhatItSentOrKnew() throws Exception {
         List<byte[]> others = committed(6, 20);
-        ClientFrameScope view =
-                new ClientFrameScope(store.frames(OTHER), List.of(), Optional.empty());
+        ClientVisibleFrames view =
+                new ClientVisibleFrames(store.frames(OTHER), List.of(), Optional.empty());
         byte[] piece = others.getLast();
         // All of it is in the store, and none of it is told.
         assertThat(view.commit(piece)).containsExactly(PieceHeader.parse(piece).root());
@@ -433,8 +433,8 @@ public abstract class ChunkStoreContractTest {
         byte[] piece = committed(5, 3).getLast();
         ChunkId root = PieceHeader.parse(piece).root();
         AtomicInteger reads = new AtomicInteger();
-        ClientFrameScope.Frames frames =
-                new ClientFrameScope.ForwardingFrames(store.frames(OTHER)) {
+        ClientVisibleFrames.Frames frames =
+                new ClientVisibleFrames.ForwardingFrames(store.frames(OTHER)) {
                     @Override
                     public byte[] read(ChunkId id) throws IOException {
                         if (id.equals(root) && reads.getAndIncrement() == 0) {
@@ -443,8 +443,8 @@ public abstract class ChunkStoreContractTest {
                         return super.read(id);
                     }
                 };
-        ClientFrameScope view =
-                new ClientFrameScope(frames, List.of(Samples.id(piece)), Optional.empty());
+        ClientVisibleFrames view =
+                new ClientVisibleFrames(frames, List.of(Samples.id(piece)), Optional.empty());
         assertThatThrownBy(() -> view.missing(List.of(root))).isInstanceOf(IOException.class);
         assertThat(view.commit(piece)).isNotEmpty();
     }
@@ -453,8 +453,8 @@ public abstract class ChunkStoreContractTest {
     void aViewReadsFromItsPiecesDownwards() throws Exception {
         List<byte[]> own = committed(5, 3);
         List<byte[]> others = committed(6, 3);
-        ClientFrameScope view =
-                new ClientFrameScope(
+        ClientVisibleFrames view =
+                new ClientVisibleFrames(
                         store.frames(OTHER), List.of(Samples.id(own.getLast())), Optional.empty());
         for (byte[] frame : List.of(others.getLast(), others.getFirst(), own.getFirst())) {
             assertThatThrownBy(() -> view.read(Samples.id(frame)))
@@ -472,8 +472,8 @@ public abstract class ChunkStoreContractTest {
         List<byte[]> own = committed(5, 3);
         ChunkId piece = Samples.id(own.getLast());
         ChunkId data = Samples.id(own.getFirst());
-        ClientFrameScope view =
-                new ClientFrameScope(store.frames(OTHER), List.of(), Optional.empty());
+        ClientVisibleFrames view =
+                new ClientVisibleFrames(store.frames(OTHER), List.of(), Optional.empty());
         List<ChunkId> named = List.of(data, piece, ChunkId.of(new byte[32]));
         assertThat(view.add(named, of(OTHER)).isEmpty()).isTrue();
         assertThat(view.missing(List.of(data)).isEmpty()).isFalse();
@@ -485,8 +485,8 @@ public abstract class ChunkStoreContractTest {
     void whatWasDamagedIsMissingInAViewToo() throws Exception {
         List<byte[]> own = committed(5, 3);
         ChunkId lost = Samples.id(own.get(1));
-        ClientFrameScope view =
-                new ClientFrameScope(
+        ClientVisibleFrames view =
+                new ClientVisibleFrames(
                         store.frames(OTHER), List.of(Samples.id(own.getLast())), Optional.empty());
         assertThat(view.missing(List.of(lost)).isEmpty()).isTrue();
         damage(lost);

@@ -1,7 +1,7 @@
 package io.holdfast.agent.join;
 
 import io.holdfast.agent.config.AgentConfig;
-import io.holdfast.agent.config.AgentKeys;
+import io.holdfast.agent.config.ClientKeysFile;
 import io.holdfast.chunk.ClientKeys;
 import io.holdfast.common.DurableFile;
 import io.holdfast.common.ErrorText;
@@ -171,7 +171,7 @@ public final class AgentJoinCommand {
         Path identity = home.resolve("identity");
         ClientKeys keys = ClientKeys.parse(Base64.getDecoder().decode(parcel.string("keys")));
         if (Files.exists(identity.resolve("client-keys"))
-                && !AgentKeys.load(identity).client().equals(keys.client())) {
+                && !ClientKeysFile.load(identity).client().equals(keys.client())) {
             throw new IOException(
                     "Folder "
                             + home
@@ -182,7 +182,7 @@ public final class AgentJoinCommand {
                         Pem.certificates(welcome.answer().string("chain")),
                         joiner.key())
                 .save(identity);
-        AgentKeys.save(keys, identity);
+        ClientKeysFile.save(keys, identity);
         TlsMaterial tls = TlsMaterial.load(identity);
         Path config = home.resolve("agent.json");
         Endpoint listen = listen(Endpoint.parse(parcel.string("address")), joiner.door());

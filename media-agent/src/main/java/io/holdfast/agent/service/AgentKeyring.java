@@ -1,6 +1,6 @@
 package io.holdfast.agent.service;
 
-import io.holdfast.agent.config.AgentKeys;
+import io.holdfast.agent.config.ClientKeysFile;
 import io.holdfast.agent.orders.DomainMoveOrders;
 import io.holdfast.agent.proto.v1.DomainMove;
 import io.holdfast.agent.proto.v1.DomainMoveTerms;
@@ -26,10 +26,10 @@ public final class AgentKeyring implements Supplier<ClientKeys> {
     private final Path identityDir;
     private volatile ClientKeys keys;
 
-    /** Reads the keys. @throws IOException as {@link AgentKeys#load} */
+    /** Reads the keys. @throws IOException as {@link ClientKeysFile#load} */
     public AgentKeyring(Path identityDir) throws IOException {
         this.identityDir = identityDir;
-        this.keys = AgentKeys.load(identityDir);
+        this.keys = ClientKeysFile.load(identityDir);
     }
 
     @Override
@@ -55,7 +55,7 @@ public final class AgentKeyring implements Supplier<ClientKeys> {
         DurableFile.write(
                 identityDir.resolve(LAST_MOVE),
                 (terms.getNumber() + "\n").getBytes(StandardCharsets.UTF_8));
-        AgentKeys.save(moved, identityDir);
+        ClientKeysFile.save(moved, identityDir);
         keys = moved;
     }
 

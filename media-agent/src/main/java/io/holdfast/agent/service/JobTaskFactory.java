@@ -1,6 +1,6 @@
 package io.holdfast.agent.service;
 
-import io.holdfast.agent.child.IsolatedPieceJobs;
+import io.holdfast.agent.child.ChildProcessJobs;
 import io.holdfast.agent.method.Method;
 import io.holdfast.agent.method.MethodRegistry;
 import io.holdfast.agent.orders.ReadGrants;
@@ -49,20 +49,20 @@ final class JobTaskFactory {
     private final MediaAgentService.Options options;
     private final MethodRegistry methods;
     private final HookedBackups hooked;
-    private final OwnerCopyFolders copies;
-    private final IsolatedPieceJobs children;
+    private final OwnerRestoreFolders copies;
+    private final ChildProcessJobs children;
     private final UploadRateLimiter pace = new UploadRateLimiter(System::nanoTime);
 
     JobTaskFactory(
             MediaAgentService.Options options,
             MethodRegistry methods,
             HookedBackups hooked,
-            IsolatedPieceJobs children) {
+            ChildProcessJobs children) {
         this.children = children;
         this.options = options;
         this.methods = methods;
         this.hooked = hooked;
-        this.copies = new OwnerCopyFolders(options, children);
+        this.copies = new OwnerRestoreFolders(options, children);
     }
 
     /** The work of an order. @throws RuntimeException that tells the caller what is wrong with it */

@@ -4,7 +4,7 @@ import io.grpc.Channel;
 import io.grpc.stub.ServerCallStreamObserver;
 import io.grpc.stub.StreamObserver;
 import io.holdfast.agent.MethodHost;
-import io.holdfast.agent.child.IsolatedPieceJobs;
+import io.holdfast.agent.child.ChildProcessJobs;
 import io.holdfast.agent.database.DatabaseMethods;
 import io.holdfast.agent.files.FilesMethod;
 import io.holdfast.agent.files.ListJob;
@@ -105,7 +105,7 @@ public final class MediaAgentService extends MediaAgentGrpc.MediaAgentImplBase
     private final RequestContextCheck check;
     private final JobStateStore book;
     private final JobTaskFactory orders;
-    private final IsolatedPieceJobs children;
+    private final ChildProcessJobs children;
     private final FileNameIndex names;
 
     private final MethodRegistry methods;
@@ -174,7 +174,7 @@ public final class MediaAgentService extends MediaAgentGrpc.MediaAgentImplBase
                 new MethodHost(
                         options.version(), options.dataDir(), options.workers(), options.clock());
         this.children =
-                new IsolatedPieceJobs(host, options.tls().folder(), options.childHeapBytes());
+                new ChildProcessJobs(host, options.tls().folder(), options.childHeapBytes());
         this.orders =
                 new JobTaskFactory(
                         options,

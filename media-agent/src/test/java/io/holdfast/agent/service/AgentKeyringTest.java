@@ -3,7 +3,7 @@ package io.holdfast.agent.service;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import io.holdfast.agent.config.AgentKeys;
+import io.holdfast.agent.config.ClientKeysFile;
 import io.holdfast.agent.orders.DomainMoveOrders;
 import io.holdfast.agent.proto.v1.DomainMove;
 import io.holdfast.chunk.ClientKeys;
@@ -35,7 +35,7 @@ class AgentKeyringTest {
 
     @BeforeEach
     void enrol() throws Exception {
-        AgentKeys.save(TestKeys.of(client), identity);
+        ClientKeysFile.save(TestKeys.of(client), identity);
         keys = new AgentKeyring(identity);
     }
 

@@ -4,7 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.catchThrowable;
 
 import io.holdfast.agent.config.AgentConfig;
-import io.holdfast.agent.config.AgentKeys;
+import io.holdfast.agent.config.ClientKeysFile;
 import io.holdfast.agent.proto.v1.DescribeRequest;
 import io.holdfast.agent.proto.v1.ErrorDetail;
 import io.holdfast.agent.proto.v1.JobEvent;
@@ -99,7 +99,7 @@ class LostServerTest {
                 .local
                 .enrol("agent", local.client.toString(), Duration.ofDays(60), List.of())
                 .save(dir.resolve("identity"));
-        AgentKeys.save(local.keys, dir.resolve("identity"));
+        ClientKeysFile.save(local.keys, dir.resolve("identity"));
         startAgent();
         source = Files.createDirectories(dir.resolve("source"));
         Files.write(source.resolve("a"), TestTree.random(1, 1 << 20));

@@ -17,7 +17,7 @@ import io.holdfast.agent.proto.v1.SampleOrder;
 import io.holdfast.agent.proto.v1.SampleReply;
 import io.holdfast.agent.proto.v1.TicketBody;
 import io.holdfast.agent.proto.v1.Told;
-import io.holdfast.chunk.StoreSnapshot;
+import io.holdfast.chunk.ReadOnlyStoreView;
 import io.holdfast.chunk.memory.MemoryChunkStore;
 import io.holdfast.standard.Endpoint;
 import io.holdfast.standard.Epoch;
@@ -60,7 +60,7 @@ class RehearsalServiceTest {
 
     @TempDir Path dir;
     private AgentFixture fixture;
-    private StoreSnapshot view;
+    private ReadOnlyStoreView view;
     private TlsMaterial sandboxTls;
     private StorageService sandbox;
     private GrpcServerHost sandboxHost;
@@ -81,7 +81,7 @@ class RehearsalServiceTest {
         fixture.acknowledge(backupOrder.getJob());
 
         sandboxTls = fixture.pki.member("rehearsal", "d1");
-        view = new StoreSnapshot(fixture.store);
+        view = new ReadOnlyStoreView(fixture.store);
         sandbox =
                 StorageService.forRehearsal(
                         view,

@@ -2,7 +2,7 @@ package io.holdfast.agent.service;
 
 import io.holdfast.chunk.ChunkId;
 import io.holdfast.chunk.ChunkStore;
-import io.holdfast.chunk.ClientFrameScope;
+import io.holdfast.chunk.ClientVisibleFrames;
 import java.io.IOException;
 import java.io.InterruptedIOException;
 import java.lang.reflect.InvocationTargetException;
@@ -20,8 +20,8 @@ final class StuckStore {
     /** Whether each read fails, as when a bucket is away. */
     volatile boolean unreadable;
 
-    private final class Frames extends ClientFrameScope.ForwardingFrames {
-        Frames(ClientFrameScope.Frames lent) {
+    private final class Frames extends ClientVisibleFrames.ForwardingFrames {
+        Frames(ClientVisibleFrames.Frames lent) {
             super(lent);
         }
 
@@ -54,7 +54,7 @@ final class StuckStore {
                         (proxy, method, args) -> {
                             try {
                                 Object answer = method.invoke(store, args);
-                                return answer instanceof ClientFrameScope.Frames lent
+                                return answer instanceof ClientVisibleFrames.Frames lent
                                         ? new Frames(lent)
                                         : answer;
                             } catch (InvocationTargetException e) {

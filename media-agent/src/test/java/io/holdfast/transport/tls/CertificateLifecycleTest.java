@@ -10,7 +10,7 @@ import io.grpc.ManagedChannel;
 import io.grpc.StatusRuntimeException;
 import io.grpc.stub.ServerCallStreamObserver;
 import io.grpc.stub.StreamObserver;
-import io.holdfast.agent.config.AgentKeys;
+import io.holdfast.agent.config.ClientKeysFile;
 import io.holdfast.agent.proto.v1.CertificatesGrpc;
 import io.holdfast.agent.proto.v1.DescribeReply;
 import io.holdfast.agent.proto.v1.DescribeRequest;
@@ -166,7 +166,7 @@ class CertificateLifecycleTest {
         TlsMaterial agent = TlsMaterial.load(folder.resolve("id"));
         TlsMaterial node = pki.member("node", "l1");
         RevocationList known = list("known", agent);
-        AgentKeys.save(TestKeys.of(UUID.randomUUID()), folder.resolve("id"));
+        ClientKeysFile.save(TestKeys.of(UUID.randomUUID()), folder.resolve("id"));
         AgentKeyring keys = new AgentKeyring(folder.resolve("id"));
         GrpcServerHost host =
                 GrpcServerHost.builder(agent)

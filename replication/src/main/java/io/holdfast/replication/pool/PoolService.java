@@ -14,7 +14,7 @@ import io.holdfast.agent.proto.v1.StandingReply;
 import io.holdfast.agent.proto.v1.StandingRequest;
 import io.holdfast.chunk.ChunkId;
 import io.holdfast.chunk.ChunkStore;
-import io.holdfast.chunk.ClientFrameScope;
+import io.holdfast.chunk.ClientVisibleFrames;
 import io.holdfast.chunk.FrameKind;
 import io.holdfast.chunk.FrameSet;
 import io.holdfast.chunk.LogPosition;
@@ -142,7 +142,7 @@ public final class PoolService extends PoolGrpc.PoolImplBase {
     /** A node that is damaged here is named all the same: who asks then knows that it is one. */
     private void walk(List<ChunkId> pieces, ServerCallStreamObserver<NodesReply> replies)
             throws IOException {
-        ClientFrameScope.Frames frames = store.frames(UUID.randomUUID());
+        ClientVisibleFrames.Frames frames = store.frames(UUID.randomUUID());
         List<ChunkId> found = new ArrayList<>();
         int[] roots = pieces.stream().mapToInt(frames::find).filter(n -> n >= 0).toArray();
         ReachableFrames.from(

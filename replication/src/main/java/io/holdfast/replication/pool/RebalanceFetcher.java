@@ -3,7 +3,7 @@ package io.holdfast.replication.pool;
 import com.google.common.collect.Lists;
 import io.holdfast.chunk.ChunkId;
 import io.holdfast.chunk.ChunkStore;
-import io.holdfast.chunk.ClientFrameScope;
+import io.holdfast.chunk.ClientVisibleFrames;
 import io.holdfast.chunk.Frame;
 import io.holdfast.chunk.FrameKind;
 import io.holdfast.chunk.FrameRepairer;
@@ -66,7 +66,7 @@ final class RebalanceFetcher implements AutoCloseable {
     private final Predicate<ChunkId> owns;
     private final FrameSet seen;
     private final UUID session = UUID.randomUUID();
-    private final ClientFrameScope.Frames frames;
+    private final ClientVisibleFrames.Frames frames;
     private final FailedFetches failed;
 
     /** The payers that have no space here. */

@@ -4,9 +4,9 @@ import com.google.protobuf.ByteString;
 import com.google.protobuf.UnsafeByteOperations;
 import io.holdfast.common.DurableFile;
 import io.holdfast.common.ErrorText;
-import io.holdfast.replication.state.ApplyResult;
 import io.holdfast.replication.state.ClusterState;
 import io.holdfast.replication.state.CommandEntry;
+import io.holdfast.replication.state.LogEntryResult;
 import io.holdfast.replication.state.ReplyCodec;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -213,7 +213,7 @@ final class ClusterStateMachine extends BaseStateMachine {
         try {
             CommandEntry entry =
                     CommandEntry.parse(ours(logged.getStateMachineLogEntry().getLogData()));
-            ApplyResult done = applied.state().apply(entry, logged.getIndex(), planting);
+            LogEntryResult done = applied.state().apply(entry, logged.getIndex(), planting);
             boolean isNew = advance(done.state(), logged.getTerm(), logged.getIndex());
             if (isNew && !done.events().isEmpty()) {
                 host.changed(lineage, done.state(), entry.timeMicros(), done.events());

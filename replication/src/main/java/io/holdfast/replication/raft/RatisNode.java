@@ -103,7 +103,8 @@ final class RatisNode {
         GrpcConfigKeys.Server.setServicesCustomizer(
                 p,
                 (builder, types) ->
-                        revoked.customize(builder.intercept(new RecipientCheck(self)), types));
+                        revoked.customize(
+                                builder.intercept(new MisaddressedRpcFilter(self)), types));
         p.put(EagerCommitGrpc.IDENTITY, tls, TlsMaterial.class);
         return p;
     }

@@ -2,7 +2,7 @@ package io.holdfast.replication.ship;
 
 import io.holdfast.chunk.ChunkId;
 import io.holdfast.chunk.ChunkStore;
-import io.holdfast.chunk.ClientFrameScope;
+import io.holdfast.chunk.ClientVisibleFrames;
 import io.holdfast.chunk.FrameKind;
 import io.holdfast.chunk.FrameSet;
 import io.holdfast.chunk.LogPosition;
@@ -66,7 +66,7 @@ final class PriorityShipper {
     private final ChunkStore local;
 
     /** Only to number frames, which pins none. */
-    private final ClientFrameScope.Frames frames;
+    private final ClientVisibleFrames.Frames frames;
 
     private final Supplier<List<ChunkId>> expected;
     private final Supplier<Function<PieceHeader, FrameShipper.Claim>> claims;

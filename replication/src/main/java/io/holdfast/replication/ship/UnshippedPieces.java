@@ -2,7 +2,7 @@ package io.holdfast.replication.ship;
 
 import io.holdfast.chunk.ChunkId;
 import io.holdfast.chunk.ChunkStore;
-import io.holdfast.chunk.ClientFrameScope;
+import io.holdfast.chunk.ClientVisibleFrames;
 import io.holdfast.chunk.LogPosition;
 import io.holdfast.chunk.PieceHeader;
 import io.holdfast.chunk.StoreException;
@@ -28,7 +28,7 @@ final class UnshippedPieces {
     private static final int PAGE = 1_024;
 
     private final ChunkStore local;
-    private final ClientFrameScope.Frames frames;
+    private final ClientVisibleFrames.Frames frames;
     private final Map<UUID, Queue> clients = new HashMap<>();
     private Function<PieceHeader, FrameShipper.Claim> claims = _ -> FrameShipper.Claim.NONE;
     private LogPosition found = LogPosition.START;
@@ -50,7 +50,7 @@ final class UnshippedPieces {
         long usedNanos;
     }
 
-    UnshippedPieces(ChunkStore local, ClientFrameScope.Frames frames) {
+    UnshippedPieces(ChunkStore local, ClientVisibleFrames.Frames frames) {
         this.local = local;
         this.frames = frames;
     }

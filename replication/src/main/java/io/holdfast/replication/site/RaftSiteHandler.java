@@ -198,7 +198,7 @@ public class RaftSiteHandler implements SiteHandler {
     }
 
     @Override
-    public RecoveredJobs recover(Epoch epoch, UUID fromLineage, List<JobRecord> jobs)
+    public JobMergeResult recover(Epoch epoch, UUID fromLineage, List<JobRecord> jobs)
             throws IOException {
         UUID lineage = lineage();
         List<UUID> merged = new ArrayList<>();
@@ -222,6 +222,6 @@ public class RaftSiteHandler implements SiteHandler {
                                 refused.message() + " " + refused.next());
             }
         }
-        return new RecoveredJobs(merged, known);
+        return new JobMergeResult(merged, known);
     }
 }

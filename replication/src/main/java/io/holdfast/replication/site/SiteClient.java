@@ -142,7 +142,7 @@ public final class SiteClient {
     }
 
     /** Offers completed jobs of a lineage that was left behind. Idempotent. */
-    public RecoveredJobs recover(Epoch epoch, UUID fromLineage, List<JobRecord> jobs)
+    public JobMergeResult recover(Epoch epoch, UUID fromLineage, List<JobRecord> jobs)
             throws RemoteException {
         return call(() -> {
             RecoverReply reply =
@@ -153,7 +153,7 @@ public final class SiteClient {
                                             .addAllJobs(
                                                     jobs.stream().map(JobRecord::toProto).toList())
                                             .build());
-            return new RecoveredJobs(
+            return new JobMergeResult(
                     reply.getMergedList().stream().map(b -> WireCodec.uuid(b, "job")).toList(),
                     reply.getKnownList().stream().map(b -> WireCodec.uuid(b, "job")).toList());
         });

@@ -70,7 +70,7 @@ public interface SiteHandler {
             throws IOException, StaleEpochException;
 
     /** Records the jobs that a returned site had completed. Served by the leader. */
-    RecoveredJobs recover(Epoch epoch, UUID fromLineage, List<JobRecord> jobs)
+    JobMergeResult recover(Epoch epoch, UUID fromLineage, List<JobRecord> jobs)
             throws IOException, StaleEpochException;
 
     /**

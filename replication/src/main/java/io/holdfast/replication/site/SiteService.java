@@ -239,7 +239,7 @@ public final class SiteService extends SiteGrpc.SiteImplBase {
         answer(
                 to,
                 () -> {
-                    RecoveredJobs recovered =
+                    JobMergeResult recovered =
                             handler.recover(
                                     SiteProtoCodec.requireEpoch(request.getEpoch(), "epoch"),
                                     WireCodec.uuid(request.getLineage(), "lineage"),

@@ -7,7 +7,7 @@ import java.util.TreeMap;
 import java.util.UUID;
 
 /** The state of sent alerts, so that a new leader at either site does not repeat them. */
-final class AlertSection extends StateSection {
+final class AlertSection extends ClusterStateSection {
     /** By the id of the alert's resource, with which a book comes and goes. */
     PersistentMap<UUID, SentAlerts> books = PersistentMap.empty();
 

@@ -14,7 +14,7 @@ import java.util.Set;
 import java.util.UUID;
 
 /** The audit log, and the replies to the newest operations, kept for retries. */
-final class AuditAndReplySection extends StateSection {
+final class AuditAndReplySection extends ClusterStateSection {
     /** By number, which goes on where old ones are dropped. */
     PersistentMap<Long, AuditRecord> audit = PersistentMap.empty();
 

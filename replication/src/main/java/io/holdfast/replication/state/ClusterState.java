@@ -209,17 +209,17 @@ public final class ClusterState {
         return lost.isEmpty() ? all : all.stream().filter(j -> !lost.contains(j.id())).toList();
     }
 
-    /** Of the {@link #unprotectedPieces}, those that SYNC and a switchover wait for: see {@link AwaitedPieces}. */
+    /** Of the {@link #unprotectedPieces}, those that SYNC and a switchover wait for: see {@link ReplicationWaitRules}. */
     public List<JobRecord> awaitedPieces() {
         List<JobRecord> pieces = unprotectedPieces();
         return pieces.isEmpty()
                 ? pieces
-                : pieces.stream().filter(new AwaitedPieces(this)::includes).toList();
+                : pieces.stream().filter(new ReplicationWaitRules(this)::includes).toList();
     }
 
     /** Tells of a client and a time, in epoch microseconds, whether its agents were revoked since. Cheap. */
     public BiPredicate<UUID, Long> revokedSince() {
-        return new AwaitedPieces(this).revokedSince();
+        return new ReplicationWaitRules(this).revokedSince();
     }
 
     /** The completed jobs whose pieces were lost with a storage. */
@@ -469,7 +469,7 @@ public final class ClusterState {
      * @param entry with the leader's time
      * @param index of the entry in the log, larger than any before
      */
-    public ApplyResult apply(CommandEntry entry, long index) {
+    public LogEntryResult apply(CommandEntry entry, long index) {
         return apply(entry, index, Optional.empty());
     }
 
@@ -477,18 +477,18 @@ public final class ClusterState {
      * The same where a seed may be on its way whose state is known: one with the hash that the seed
      * announces is taken as it is, instead of being read from bytes once more.
      */
-    public ApplyResult apply(CommandEntry entry, long index, Optional<ClusterState> known) {
+    public LogEntryResult apply(CommandEntry entry, long index, Optional<ClusterState> known) {
         Optional<AuditAndReplySection.CachedReply> before =
                 s.journal.operations.get(entry.operation());
         if (before.isPresent()) {
-            return new ApplyResult(this, before.get().reply(), before.get().index(), List.of());
+            return new LogEntryResult(this, before.get().reply(), before.get().index(), List.of());
         }
         StateSections next = new StateSections(s);
         CommandReply reply = wrongEpoch(entry).orElseGet(() -> next.perform(entry, index, known));
         StateSections result =
                 reply instanceof Refused && !next.keepsOnRefusal ? new StateSections(s) : next;
         result.journal.remember(entry.operation(), index, reply);
-        return new ApplyResult(new ClusterState(result), reply, index, result.events());
+        return new LogEntryResult(new ClusterState(result), reply, index, result.events());
     }
 
     private Optional<CommandReply> wrongEpoch(CommandEntry entry) {

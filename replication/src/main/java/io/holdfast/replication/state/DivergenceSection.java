@@ -12,7 +12,7 @@ import java.util.Optional;
 import java.util.UUID;
 
 /** The divergent changes of sites that have returned after a forced failover. */
-final class DivergenceSection extends StateSection {
+final class DivergenceSection extends ClusterStateSection {
     /** Oldest first. */
     List<DivergenceReport> reports = List.of();
 

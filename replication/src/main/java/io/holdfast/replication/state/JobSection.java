@@ -21,7 +21,7 @@ import java.util.function.Predicate;
 import java.util.function.UnaryOperator;
 
 /** The state of jobs and their pieces, the Protected ledger, and each client's last backup time. */
-final class JobSection extends StateSection {
+final class JobSection extends ClusterStateSection {
     private static final int OLDEST_LOOKED_AT = 64;
 
     private static final Comparator<JobRecord> NEWEST_FIRST =
@@ -285,7 +285,7 @@ final class JobSection extends StateSection {
                         .noneMatch(move -> move.isActive() && move.servedAt() == Site.LOCAL)) {
             return;
         }
-        AwaitedPieces awaited = new AwaitedPieces(all.view());
+        ReplicationWaitRules awaited = new ReplicationWaitRules(all.view());
         for (JobRecord job : byId.list()) {
             if (job.isProtected()
                     && !job.isExpired()

@@ -25,7 +25,7 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /** The resource DB, indexed by id and name, with the resources' values before each forced failover. */
-final class ResourceSection extends StateSection {
+final class ResourceSection extends ClusterStateSection {
     PersistentMap<UUID, VersionedResource> byId = PersistentMap.empty();
     PersistentMap<String, UUID> names = PersistentMap.empty();
 

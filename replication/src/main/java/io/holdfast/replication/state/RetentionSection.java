@@ -21,7 +21,7 @@ import java.util.Optional;
 import java.util.UUID;
 
 /** The state of retention: past and pending expiries, legal holds, and garbage collection runs. */
-final class RetentionSection extends StateSection {
+final class RetentionSection extends ClusterStateSection {
     PersistentMap<UUID, ExpiredPiece> expiries = PersistentMap.empty();
     PersistentMap<UUID, LegalHold> holds = PersistentMap.empty();
     PersistentMap<UUID, PendingExpiry> endings = PersistentMap.empty();

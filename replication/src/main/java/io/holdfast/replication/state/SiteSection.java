@@ -24,7 +24,7 @@ import java.util.UUID;
 import org.jspecify.annotations.Nullable;
 
 /** The state of the sites: the active site and since when, the nodes, replication status, and operators' settings. */
-final class SiteSection extends StateSection {
+final class SiteSection extends ClusterStateSection {
     Epoch epoch = ClusterState.NO_EPOCH;
     @Nullable Mbr mbr;
     List<EpochRecord> epochs = List.of();

@@ -17,7 +17,7 @@ final class StateSections {
     StorageSection storages;
     AlertSection alerts;
     DivergenceSection returns;
-    SeedSection seeds;
+    SeedSnapshotSection seeds;
     AuditAndReplySection journal;
 
     private final List<StateChangeEvent> events = new ArrayList<>();
@@ -33,20 +33,20 @@ final class StateSections {
         storages = new StorageSection(this);
         alerts = new AlertSection(this);
         returns = new DivergenceSection(this);
-        seeds = new SeedSection(this);
+        seeds = new SeedSnapshotSection(this);
         journal = new AuditAndReplySection(this);
     }
 
     StateSections(StateSections before) {
-        site = StateSection.copy(before.site, this);
-        resources = StateSection.copy(before.resources, this);
-        jobs = StateSection.copy(before.jobs, this);
-        lifetime = StateSection.copy(before.lifetime, this);
-        storages = StateSection.copy(before.storages, this);
-        alerts = StateSection.copy(before.alerts, this);
-        returns = StateSection.copy(before.returns, this);
-        seeds = StateSection.copy(before.seeds, this);
-        journal = StateSection.copy(before.journal, this);
+        site = ClusterStateSection.copy(before.site, this);
+        resources = ClusterStateSection.copy(before.resources, this);
+        jobs = ClusterStateSection.copy(before.jobs, this);
+        lifetime = ClusterStateSection.copy(before.lifetime, this);
+        storages = ClusterStateSection.copy(before.storages, this);
+        alerts = ClusterStateSection.copy(before.alerts, this);
+        returns = ClusterStateSection.copy(before.returns, this);
+        seeds = ClusterStateSection.copy(before.seeds, this);
+        journal = ClusterStateSection.copy(before.journal, this);
     }
 
     /** A section has changed something. */
@@ -74,7 +74,7 @@ final class StateSections {
         journal = theirs.journal;
     }
 
-    private static List<StateSection> all(StateSections s) {
+    private static List<ClusterStateSection> all(StateSections s) {
         return List.of(
                 s.site,
                 s.resources,

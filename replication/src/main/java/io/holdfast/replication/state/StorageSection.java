@@ -14,7 +14,7 @@ import java.util.Optional;
 import java.util.UUID;
 
 /** The state of storage services that were lost while their site stayed up. */
-final class StorageSection extends StateSection {
+final class StorageSection extends ClusterStateSection {
     /** By address, the healed ones among them. */
     PersistentMap<String, FailedOverStorage> moves = PersistentMap.empty();
 

@@ -13,7 +13,7 @@ import io.holdfast.agent.proto.v1.Ticket;
 import io.holdfast.agent.proto.v1.TicketBody;
 import io.holdfast.chunk.ChunkId;
 import io.holdfast.chunk.ChunkStore;
-import io.holdfast.chunk.ClientFrameScope;
+import io.holdfast.chunk.ClientVisibleFrames;
 import io.holdfast.chunk.EndedJobs;
 import io.holdfast.chunk.Frame;
 import io.holdfast.chunk.FrameKind;
@@ -228,7 +228,7 @@ final class TestPool implements AutoCloseable {
                         }
                         try {
                             Object result = method.invoke(real, arguments);
-                            return result instanceof ClientFrameScope.Frames frames
+                            return result instanceof ClientVisibleFrames.Frames frames
                                     ? watched(frames)
                                     : result;
                         } catch (InvocationTargetException e) {
@@ -242,8 +242,8 @@ final class TestPool implements AutoCloseable {
                             handler);
         }
 
-        private ClientFrameScope.Frames watched(ClientFrameScope.Frames frames) {
-            return new ClientFrameScope.ForwardingFrames(frames) {
+        private ClientVisibleFrames.Frames watched(ClientVisibleFrames.Frames frames) {
+            return new ClientVisibleFrames.ForwardingFrames(frames) {
                 @Override
                 public byte[] read(ChunkId id) throws IOException {
                     reads.accept(id);

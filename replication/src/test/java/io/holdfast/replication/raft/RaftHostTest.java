@@ -5,8 +5,8 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import com.google.protobuf.ByteString;
 import io.holdfast.modeswitch.EpochChangeKind;
+import io.holdfast.replication.site.JobMergeResult;
 import io.holdfast.replication.site.NodeDescription;
-import io.holdfast.replication.site.RecoveredJobs;
 import io.holdfast.replication.site.SiteAckWaiter;
 import io.holdfast.replication.state.ClusterState;
 import io.holdfast.replication.state.CommandEntry;
@@ -366,7 +366,7 @@ class RaftHostTest {
         assertThatThrownBy(() -> d1.handler.handOver(E2, note))
                 .isInstanceOf(IllegalArgumentException.class)
                 .hasMessageContaining("AuditNote");
-        RecoveredJobs recovered = l1.ask(d1).recover(E2, LINEAGE1, past.unprotectedPieces());
+        JobMergeResult recovered = l1.ask(d1).recover(E2, LINEAGE1, past.unprotectedPieces());
         assertThat(recovered.merged()).containsExactlyInAnyOrder(Samples.id(21), Samples.id(22));
         assertThat(d1.state(LINEAGE2).job(Samples.id(22)).orElseThrow().recovered()).isTrue();
         Path old = l1.host.closeLineage(LINEAGE1).orElseThrow();

@@ -5,10 +5,10 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.grpc.ManagedChannel;
 import io.holdfast.chunk.ChunkId;
 import io.holdfast.chunk.ChunkStore;
-import io.holdfast.chunk.DeltaPlan;
 import io.holdfast.chunk.EndedJobs;
 import io.holdfast.chunk.FrameRepairer;
 import io.holdfast.chunk.LogPosition;
+import io.holdfast.chunk.StoreCatchUpPlan;
 import io.holdfast.chunk.StoreException;
 import io.holdfast.chunk.folder.FolderChunkStore;
 import io.holdfast.chunk.gc.GcEffect;
@@ -271,7 +271,7 @@ class FrameShipperTest {
                 commit(peer, piece);
             }
         }
-        DeltaPlan plan = DeltaPlan.of(local.inventory(), peer.inventory());
+        StoreCatchUpPlan plan = StoreCatchUpPlan.of(local.inventory(), peer.inventory());
         FrameShipper shipper = shipper(local).start();
         awaitCaughtUp(shipper);
         assertThat(shipper.status().bytesMoved()).isEqualTo(plan.bytes());
@@ -321,7 +321,7 @@ class FrameShipperTest {
         }
         awaitCaughtUp(shipper);
         assertThat(headers).allMatch(peer::holds);
-        assertThat(DeltaPlan.of(local.inventory(), peer.inventory()).bytes()).isZero();
+        assertThat(StoreCatchUpPlan.of(local.inventory(), peer.inventory()).bytes()).isZero();
         // What was in flight at each of the three kills, at most the newest piece, goes twice.
         long frameBytes = local.usage().frameBytes();
         assertThat(shipper.status().bytesMoved())
@@ -477,7 +477,7 @@ class FrameShipperTest {
         awaitCaughtUp(shipper);
         answersInItsPlace(peer);
         await("the piece", () -> peer.holds(header));
-        assertThat(DeltaPlan.of(local.inventory(), peer.inventory()).bytes()).isZero();
+        assertThat(StoreCatchUpPlan.of(local.inventory(), peer.inventory()).bytes()).isZero();
     }
 
     @Test
@@ -542,7 +542,7 @@ class FrameShipperTest {
         ChunkId header = commit(from, TestFrames.piece(1, 60, 50_000));
         await("the piece", () -> to.holds(header) && committed(shipper) == 1);
         awaitCaughtUp(shipper);
-        assertThat(DeltaPlan.of(from.inventory(), to.inventory()).bytes()).isZero();
+        assertThat(StoreCatchUpPlan.of(from.inventory(), to.inventory()).bytes()).isZero();
         assertThat(shipper.status().bytesMoved()).isEqualTo(from.usage().frameBytes());
         assertThat(to.inventory()).hasSize(62);
         assertThat(LogPosition.START).isLessThan(to.durableEnd());
@@ -647,7 +647,7 @@ class FrameShipperTest {
         assertThat(peer.inventory().subList(0, 200))
                 .extracting(ChunkStore.TailEntry::id)
                 .contains(header);
-        assertThat(DeltaPlan.of(local.inventory(), peer.inventory()).bytes()).isZero();
+        assertThat(StoreCatchUpPlan.of(local.inventory(), peer.inventory()).bytes()).isZero();
         assertThat(shipper.status().piecesCommitted()).isEqualTo(2);
         await("the end of the catch-up", () -> shipper.status().catchUp().done());
         assertThat(shipper.status().catchUp().bytesMissing()).isEqualTo(local.usage().frameBytes());

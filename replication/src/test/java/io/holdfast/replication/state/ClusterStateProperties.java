@@ -29,8 +29,8 @@ class ClusterStateProperties {
             for (int i = 0; i < log.size(); i++) {
                 CommandEntry entry = CommandEntry.parse(log.get(i).toBytes());
                 assertThat(entry).as("seed %d entry %d", seed, i).isEqualTo(log.get(i));
-                ApplyResult a = straight.apply(entry, i);
-                ApplyResult b = reloaded.apply(entry, i);
+                LogEntryResult a = straight.apply(entry, i);
+                LogEntryResult b = reloaded.apply(entry, i);
                 assertThat(b.reply()).as("seed %d entry %d", seed, i).isEqualTo(a.reply());
                 assertThat(b.firstIndex()).isEqualTo(a.firstIndex());
                 straight = a.state();

@@ -43,9 +43,9 @@ class ClusterStateTest {
         return apply(UUID.randomUUID(), epoch, command).reply();
     }
 
-    private ApplyResult apply(UUID operation, Epoch proposer, StateCommand command) {
+    private LogEntryResult apply(UUID operation, Epoch proposer, StateCommand command) {
         index++;
-        ApplyResult applied =
+        LogEntryResult applied =
                 state.apply(new CommandEntry(operation, proposer, 1_000 * index, command), index);
         state = applied.state();
         return applied;
@@ -257,13 +257,13 @@ class ClusterStateTest {
     void repeatedOperationGetsItsFirstReply() {
         UUID operation = id(500);
         StateCommand put = new StateCommand.PutResource(client(10, "crit"), StateCommand.NEW);
-        ApplyResult first = apply(operation, epoch, put);
+        LogEntryResult first = apply(operation, epoch, put);
         done(new StateCommand.PutResource(client(10, "crit"), 1));
-        ApplyResult second = apply(operation, epoch, put);
+        LogEntryResult second = apply(operation, epoch, put);
         assertThat(second.reply()).isEqualTo(first.reply());
         assertThat(second.firstIndex()).isEqualTo(first.firstIndex()).isLessThan(index);
         assertThat(state.resource(id(10)).orElseThrow().version()).isEqualTo(2);
-        ApplyResult stale =
+        LogEntryResult stale =
                 apply(
                         id(501),
                         new Epoch(1, Site.LOCAL),
@@ -492,7 +492,7 @@ class ClusterStateTest {
                                         "failover",
                                         "alice")));
         ClusterState received = state;
-        ApplyResult applied = received.apply(end, ++index);
+        LogEntryResult applied = received.apply(end, ++index);
         assertThat(applied.reply()).isInstanceOf(CommandReply.Done.class);
         state = applied.state();
         assertThat(received.apply(end, index, Optional.of(old)).state())

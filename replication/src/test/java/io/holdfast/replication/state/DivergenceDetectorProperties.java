@@ -54,7 +54,7 @@ class DivergenceDetectorProperties {
         }
 
         CommandReply apply(CommandEntry entry) {
-            ApplyResult applied = state.apply(entry, ++index);
+            LogEntryResult applied = state.apply(entry, ++index);
             state = applied.state();
             log.add(new LogTail.LogEntry(1, index, entry.toBytes()));
             if (applied.firstIndex() == index && applied.reply() instanceof CommandReply.Done) {

@@ -107,7 +107,7 @@ class GoldenTest {
     }
 
     private static ClusterState applied(ClusterState state, StateCommand command, long index) {
-        ApplyResult next =
+        LogEntryResult next =
                 state.apply(
                         new CommandEntry(
                                 Samples.id(800 + index), state.epoch(), 1_000 * index, command),

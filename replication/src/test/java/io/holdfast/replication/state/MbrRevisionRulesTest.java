@@ -63,7 +63,7 @@ class MbrRevisionRulesTest {
                         state.isSeeded() ? state.epoch() : Samples.FIRST,
                         ++index,
                         command);
-        ApplyResult applied = state.apply(entry, index);
+        LogEntryResult applied = state.apply(entry, index);
         state = applied.state();
         return applied.reply();
     }

@@ -84,7 +84,7 @@ class ReferentialIntegrityTest {
     }
 
     private CommandReply apply(StateCommand command) {
-        ApplyResult applied =
+        LogEntryResult applied =
                 state.apply(
                         new CommandEntry(
                                 UUID.randomUUID(), Samples.FIRST, 1_000 * ++index, command),

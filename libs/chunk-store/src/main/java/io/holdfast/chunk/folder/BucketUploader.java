@@ -34,7 +34,7 @@ import java.util.function.Predicate;
  *   <li>sends sealed packs, oldest first: the bytes, then the map that makes them count;
  *   <li>writes a smaller object for a pack of which a fifth is dropped;
  *   <li>locks what locked pieces need, as far as that is known ({@link DeferredObjectLocks}, {@link ObjectLockBackfill});
- *   <li>sends the copy of the cluster state ({@link BucketStateCopy});
+ *   <li>sends the copy of the cluster state ({@link ClusterStateUploader});
  *   <li>deletes what newer objects have replaced, and looks for what is lost ({@link BucketReconciler}).
  * </ol>
  * So the bucket alone is at every moment a store as a crash could have left it: it never has a PIECE without what that needs.
@@ -64,7 +64,7 @@ public final class BucketUploader {
     private final ObjectLockBackfill catchUp;
     private final InstantSource clock;
     private final FileStore fileStore;
-    private final BucketStateCopy record;
+    private final ClusterStateUploader record;
     private final Thread thread = Thread.ofPlatform().daemon().name("bucket").unstarted(this::run);
 
     private volatile Optional<BucketSyncStatus.Trouble> trouble = Optional.empty();
@@ -102,7 +102,7 @@ public final class BucketUploader {
         this.catchUp = new ObjectLockBackfill(folder, disk, home, this.locks);
         this.clock = home.clock;
         this.fileStore = Files.getFileStore(folder);
-        this.record = new BucketStateCopy(folder, home.settings.tail(), clock);
+        this.record = new ClusterStateUploader(folder, home.settings.tail(), clock);
         this.claim = BucketOwnership.of(folder);
         SortedSet<Integer> sealed = home.indexes();
         SortedSet<Integer> packs = home.packs();

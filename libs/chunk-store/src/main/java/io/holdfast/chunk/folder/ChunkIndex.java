@@ -115,7 +115,7 @@ final class ChunkIndex {
      * Takes in all packs of a store, each before {@code taker} is given it; their frames are not durable yet. Reads the
      * index of a pack only where no run has it. Called once, before all else.
      */
-    void load(FolderLoader found, FolderLoader.PackConsumer taker) throws IOException {
+    void load(StoreStartupScan found, StoreStartupScan.PackConsumer taker) throws IOException {
         NavigableMap<Integer, IndexRunFile> runs = folder.open(found);
         List<IndexRunFile> all = List.copyOf(runs.values());
         try {
@@ -148,7 +148,7 @@ final class ChunkIndex {
         }
     }
 
-    private void add(FolderLoader.Pack pack) {
+    private void add(StoreStartupScan.Pack pack) {
         if (begin(pack.sequence())) {
             tables.freeHeap();
         }

@@ -3,7 +3,7 @@ package io.holdfast.chunk.folder;
 import io.holdfast.chunk.ChunkId;
 import io.holdfast.chunk.ChunkStore.TailEntry;
 import io.holdfast.chunk.ChunkStore.Usage;
-import io.holdfast.chunk.ClientFrameScope;
+import io.holdfast.chunk.ClientVisibleFrames;
 import io.holdfast.chunk.CompletenessProof;
 import io.holdfast.chunk.EndedJobs;
 import io.holdfast.chunk.Frame;
@@ -105,7 +105,7 @@ public final class FolderChunkStore implements CollectableStore {
 
     private final PackBackend home;
     private final UUID incarnation;
-    private final List<RecoveryFinding> findings;
+    private final List<StartupScanFinding> findings;
     private final ChunkIndex index;
     private final FileStore fileStore;
     private final CompletenessProof proof = new CompletenessProof();
@@ -178,7 +178,7 @@ public final class FolderChunkStore implements CollectableStore {
             return named;
         }
         try (PackBackend home = BucketAttachment.home(folder)) {
-            return FolderLoader.look(folder, home).incarnation();
+            return StoreStartupScan.look(folder, home).incarnation();
         }
     }
 
@@ -190,7 +190,7 @@ public final class FolderChunkStore implements CollectableStore {
     public static List<TailEntry> readInventory(Path folder) throws IOException {
         List<TailEntry> inventory = new ArrayList<>();
         try (PackBackend home = BucketAttachment.home(folder)) {
-            FolderLoader.look(folder, home)
+            StoreStartupScan.look(folder, home)
                     .load(
                             List.of(),
                             pack -> {
@@ -226,7 +226,7 @@ public final class FolderChunkStore implements CollectableStore {
             throws IOException {
         this.home = home;
         this.fileStore = Files.getFileStore(folder);
-        FolderLoader found = FolderLoader.look(folder, home);
+        StoreStartupScan found = StoreStartupScan.look(folder, home);
         this.incarnation = found.incarnation().orElseGet(UUID::randomUUID);
         IndexRunFolder runs = new IndexRunFolder(folder, incarnation, disk, news);
         this.index = new ChunkIndex(runs, home, options.runFrames());
@@ -285,7 +285,7 @@ public final class FolderChunkStore implements CollectableStore {
     }
 
     /** What opening found and dealt with, oldest pack first; empty after a clean close. */
-    public List<RecoveryFinding> findings() {
+    public List<StartupScanFinding> findings() {
         return findings;
     }
 
@@ -366,14 +366,14 @@ public final class FolderChunkStore implements CollectableStore {
     }
 
     @Override
-    public ClientFrameScope.Frames frames(UUID session) {
+    public ClientVisibleFrames.Frames frames(UUID session) {
         return new View(session);
     }
 
     @Override
-    public ClientFrameScope.Frames mendedFrames(UUID session, FrameRepairer.Budget budget) {
+    public ClientVisibleFrames.Frames mendedFrames(UUID session, FrameRepairer.Budget budget) {
         FrameRepairer with = repairer;
-        ClientFrameScope.Frames view = frames(session);
+        ClientVisibleFrames.Frames view = frames(session);
         return with == null ? view : new ReadRepairFrames(view, with, budget);
     }
 
@@ -550,7 +550,7 @@ public final class FolderChunkStore implements CollectableStore {
     }
 
     /** The durable, undamaged frames. One that was put back has the number that it had before. */
-    private final class View implements ClientFrameScope.Frames {
+    private final class View implements ClientVisibleFrames.Frames {
         private final UUID session;
 
         View(UUID session) {

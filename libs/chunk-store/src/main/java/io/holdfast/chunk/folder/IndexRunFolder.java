@@ -67,7 +67,7 @@ final class IndexRunFolder {
     }
 
     /** Opens the runs that are true, by their first packs; of two that overlap the wider one. Removes all others. */
-    NavigableMap<Integer, IndexRunFile> open(FolderLoader packs) {
+    NavigableMap<Integer, IndexRunFile> open(StoreStartupScan packs) {
         NavigableMap<Integer, IndexRunFile> runs = new TreeMap<>();
         int covered = 0;
         for (Path path : files()) {

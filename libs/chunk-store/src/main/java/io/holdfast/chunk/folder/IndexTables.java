@@ -320,7 +320,7 @@ final class IndexTables {
                 sink -> {
                     for (Listing listing : listings) {
                         requireOpen();
-                        for (PackIndexFile.Entry entry : FolderLoader.entries(home, listing)) {
+                        for (PackIndexFile.Entry entry : StoreStartupScan.entries(home, listing)) {
                             sink.add(Row.of(listing.pack(), entry));
                         }
                     }

@@ -114,7 +114,7 @@ final class PackWriter {
     }
 
     /** Takes over the packs that opening has found, and publishes their frames. Called once, before all else. */
-    void recover(FolderLoader found) throws IOException {
+    void recover(StoreStartupScan found) throws IOException {
         lastSequence = found.lastSequence();
         int inherited = found.stamp(lastSequence);
         stamp = inherited == PackFormat.NO_STAMP ? PackFormat.newStamp() : inherited;
@@ -131,7 +131,8 @@ final class PackWriter {
      *
      * @param stamped whether the last pack has this writer's stamp; only then it is written on
      */
-    private void adopt(FolderLoader.Pack pack, boolean last, boolean stamped) throws IOException {
+    private void adopt(StoreStartupScan.Pack pack, boolean last, boolean stamped)
+            throws IOException {
         if (pack.end() < PackFormat.HEADER_BYTES) {
             // Never finished, holds nothing: the next append makes a pack of this number.
             home.drop(pack.sequence());

@@ -35,7 +35,7 @@ public final class StoreReader implements Closeable {
     private final PackBackend home;
     private final ChunkIndex index;
     private final CompletenessProof proof = new CompletenessProof();
-    private final List<RecoveryFinding> findings;
+    private final List<StartupScanFinding> findings;
 
     /**
      * Reads the indexes of the packs that no run has, and the packs that have none.
@@ -45,7 +45,7 @@ public final class StoreReader implements Closeable {
     public StoreReader(Path folder) throws IOException {
         this.folder = folder;
         this.home = BucketAttachment.home(folder);
-        FolderLoader found = FolderLoader.look(folder, home);
+        StoreStartupScan found = StoreStartupScan.look(folder, home);
         if (found.incarnation().isEmpty()) {
             throw new IOException(
                     "There is no chunk store at "
@@ -68,9 +68,9 @@ public final class StoreReader implements Closeable {
     public List<String> damage() {
         return findings.stream()
                 .filter(f ->
-                        f.kind() == RecoveryFinding.Kind.DAMAGE
-                                || f.kind() == RecoveryFinding.Kind.PACK_LOST)
-                .map(RecoveryFinding::message)
+                        f.kind() == StartupScanFinding.Kind.DAMAGE
+                                || f.kind() == StartupScanFinding.Kind.PACK_LOST)
+                .map(StartupScanFinding::message)
                 .toList();
     }
 

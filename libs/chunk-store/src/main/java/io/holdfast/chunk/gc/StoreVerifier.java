@@ -2,7 +2,7 @@ package io.holdfast.chunk.gc;
 
 import io.holdfast.chunk.ChunkId;
 import io.holdfast.chunk.ChunkStore;
-import io.holdfast.chunk.ClientFrameScope;
+import io.holdfast.chunk.ClientVisibleFrames;
 import io.holdfast.chunk.Frame;
 import io.holdfast.chunk.FrameKind;
 import io.holdfast.chunk.FrameRepairer;
@@ -342,12 +342,12 @@ public final class StoreVerifier implements AutoCloseable {
          * a client has made its manifest. A frame is read once for all pieces; the nodes of a hurt piece again, as a rule twice.
          */
         private final class Walk {
-            private final ClientFrameScope.Frames frames;
+            private final ClientVisibleFrames.Frames frames;
             private final BitSet seen = new BitSet();
             private final BitSet broken = new BitSet();
             private final MarkQueue waiting = new MarkQueue();
 
-            Walk(ClientFrameScope.Frames frames) {
+            Walk(ClientVisibleFrames.Frames frames) {
                 this.frames = frames;
             }
 

@@ -100,7 +100,7 @@ class ChunkIndexProperties {
         PackBackend home = new FolderPackBackend(folder, disk);
         IndexRunFolder runs = new IndexRunFolder(folder, Samples.INCARNATION, disk, news::add);
         index = new ChunkIndex(runs, home, 2 + random.nextInt(4));
-        index.load(FolderLoader.look(folder, home), _ -> {});
+        index.load(StoreStartupScan.look(folder, home), _ -> {});
         publish();
         index.keepUp();
     }

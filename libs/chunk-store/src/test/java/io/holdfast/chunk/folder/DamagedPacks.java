@@ -3,7 +3,7 @@ package io.holdfast.chunk.folder;
 import io.holdfast.chunk.ChunkId;
 import io.holdfast.chunk.ChunkSealer;
 import io.holdfast.chunk.ChunkStore;
-import io.holdfast.chunk.ClientFrameScope;
+import io.holdfast.chunk.ClientVisibleFrames;
 import io.holdfast.chunk.FrameRepairer;
 import io.holdfast.chunk.Samples;
 import io.holdfast.chunk.StoreException;
@@ -90,8 +90,8 @@ final class DamagedPacks {
                     }
                     try {
                         Object answer = method.invoke(store, arguments);
-                        return answer instanceof ClientFrameScope.Frames lent
-                                ? counting(ClientFrameScope.Frames.class, lent, name, calls)
+                        return answer instanceof ClientVisibleFrames.Frames lent
+                                ? counting(ClientVisibleFrames.Frames.class, lent, name, calls)
                                 : answer;
                     } catch (InvocationTargetException e) {
                         throw e.getTargetException();

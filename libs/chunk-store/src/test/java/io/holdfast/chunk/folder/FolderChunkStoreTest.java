@@ -5,7 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.holdfast.chunk.ChunkId;
 import io.holdfast.chunk.ChunkStore;
 import io.holdfast.chunk.ChunkStoreContractTest;
-import io.holdfast.chunk.ClientFrameScope;
+import io.holdfast.chunk.ClientVisibleFrames;
 import io.holdfast.chunk.Samples;
 import java.io.RandomAccessFile;
 import java.nio.ByteBuffer;
@@ -59,8 +59,8 @@ class FolderChunkStoreTest extends ChunkStoreContractTest {
 
     @Test
     void pinsCountInTheMemoryOfAView() throws Exception {
-        ClientFrameScope view =
-                new ClientFrameScope(store.frames(Samples.SESSION), List.of(), Optional.empty());
+        ClientVisibleFrames view =
+                new ClientVisibleFrames(store.frames(Samples.SESSION), List.of(), Optional.empty());
         byte[] frame = Samples.dataFrame(sealer, 1, 1);
         for (int i = 0; i < 600; i++) {
             ByteBuffer.wrap(frame).putInt(frame.length - 4, i);

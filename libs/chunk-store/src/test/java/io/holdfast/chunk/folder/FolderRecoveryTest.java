@@ -202,7 +202,8 @@ class FolderRecoveryTest {
         try (FolderChunkStore store = FolderChunkStore.open(folder(), SMALL)) {
             assertThat(store.findings())
                     .singleElement()
-                    .satisfies(f -> assertThat(f.kind()).isEqualTo(RecoveryFinding.Kind.TORN_TAIL));
+                    .satisfies(
+                            f -> assertThat(f.kind()).isEqualTo(StartupScanFinding.Kind.TORN_TAIL));
             assertHoldsAll(store);
         }
         assertThat(Files.size(pack(folder(), last))).isEqualTo(whole.length);
@@ -276,9 +277,10 @@ class FolderRecoveryTest {
         Files.write(index(folder(), 2), new byte[10]);
         try (FolderChunkStore store = FolderChunkStore.open(folder(), SMALL)) {
             assertThat(store.findings())
-                    .extracting(RecoveryFinding::kind)
+                    .extracting(StartupScanFinding::kind)
                     .containsExactly(
-                            RecoveryFinding.Kind.INDEX_REBUILT, RecoveryFinding.Kind.INDEX_REBUILT);
+                            StartupScanFinding.Kind.INDEX_REBUILT,
+                            StartupScanFinding.Kind.INDEX_REBUILT);
             assertThat(store.findings().get(0).message()).contains("0000000001", "missing");
             assertThat(store.findings().get(1).message()).contains("0000000002", "damaged");
             assertHoldsAll(store);
@@ -297,7 +299,7 @@ class FolderRecoveryTest {
             assertThat(store.findings())
                     .singleElement()
                     .satisfies(f -> {
-                        assertThat(f.kind()).isEqualTo(RecoveryFinding.Kind.PACK_LOST);
+                        assertThat(f.kind()).isEqualTo(StartupScanFinding.Kind.PACK_LOST);
                         assertThat(f.message()).contains("0000000002");
                     });
             long held = frames.stream().filter(f -> store.holds(Samples.id(f))).count();
@@ -313,8 +315,8 @@ class FolderRecoveryTest {
         Files.delete(index(folder(), 2));
         try (FolderChunkStore store = FolderChunkStore.open(folder(), SMALL)) {
             assertThat(store.findings())
-                    .extracting(RecoveryFinding::kind)
-                    .contains(RecoveryFinding.Kind.PACK_LOST);
+                    .extracting(StartupScanFinding::kind)
+                    .contains(StartupScanFinding.Kind.PACK_LOST);
         }
     }
 
@@ -326,7 +328,7 @@ class FolderRecoveryTest {
         try (FolderChunkStore store = FolderChunkStore.open(folder(), SMALL)) {
             assertThat(store.findings())
                     .singleElement()
-                    .satisfies(f -> assertThat(f.kind()).isEqualTo(RecoveryFinding.Kind.DAMAGE));
+                    .satisfies(f -> assertThat(f.kind()).isEqualTo(StartupScanFinding.Kind.DAMAGE));
             assertThat(store.inventory()).filteredOn(t -> t.damage().isPresent()).isNotEmpty();
             ChunkId gone =
                     store.inventory().stream()
@@ -349,8 +351,8 @@ class FolderRecoveryTest {
         try (FolderChunkStore store = FolderChunkStore.open(folder(), SMALL)) {
             assertThat(store.incarnation()).isEqualTo(incarnation);
             assertThat(store.findings())
-                    .extracting(RecoveryFinding::kind)
-                    .containsExactly(RecoveryFinding.Kind.STORE_FILE_REBUILT);
+                    .extracting(StartupScanFinding::kind)
+                    .containsExactly(StartupScanFinding.Kind.STORE_FILE_REBUILT);
         }
         Files.writeString(folder().resolve("STORE"), "holdfastStore 2\nincarnation x\n");
         assertThatThrownBy(() -> FolderChunkStore.open(folder(), SMALL))

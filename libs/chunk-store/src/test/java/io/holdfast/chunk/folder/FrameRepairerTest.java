@@ -5,7 +5,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.holdfast.chunk.ChunkId;
 import io.holdfast.chunk.ChunkStore;
-import io.holdfast.chunk.ClientFrameScope;
+import io.holdfast.chunk.ClientVisibleFrames;
 import io.holdfast.chunk.Frame;
 import io.holdfast.chunk.FrameKind;
 import io.holdfast.chunk.FrameRepairer;
@@ -96,8 +96,8 @@ class FrameRepairerTest {
 
     /** @param sized says how much space is free */
     private List<byte[]> readAll(ChunkStore sized) throws IOException {
-        ClientFrameScope view =
-                new ClientFrameScope(
+        ClientVisibleFrames view =
+                new ClientVisibleFrames(
                         here.mendedFrames(SESSION, FrameRepairer.Budget.unlimited(sized)),
                         List.of(Frame.id(piece)),
                         Optional.empty());
@@ -123,8 +123,8 @@ class FrameRepairerTest {
     @Test
     void aRestoreGoesOnWhereOthersHaveFoundTheDamage() throws IOException {
         here.mendWith(mender());
-        ClientFrameScope view =
-                new ClientFrameScope(
+        ClientVisibleFrames view =
+                new ClientVisibleFrames(
                         here.mendedFrames(SESSION, FrameRepairer.Budget.unlimited(here)),
                         List.of(Frame.id(piece)),
                         Optional.empty());
@@ -171,8 +171,8 @@ class FrameRepairerTest {
     void whatIsGoneIsFetchedForNobodyWhoHasNoRightToIt() throws IOException {
         loseThePacksOf(data);
         here.mendWith(mender());
-        ClientFrameScope view =
-                new ClientFrameScope(
+        ClientVisibleFrames view =
+                new ClientVisibleFrames(
                         here.mendedFrames(SESSION, FrameRepairer.Budget.unlimited(here)),
                         List.of(),
                         Optional.empty());

@@ -5,7 +5,7 @@ import static io.holdfast.chunk.folder.SimulatedPacks.id;
 import io.holdfast.chunk.ChunkId;
 import io.holdfast.chunk.ChunkSealer;
 import io.holdfast.chunk.ChunkStore;
-import io.holdfast.chunk.ClientFrameScope;
+import io.holdfast.chunk.ClientVisibleFrames;
 import io.holdfast.chunk.EndedJobs;
 import io.holdfast.chunk.LogPosition;
 import io.holdfast.chunk.Samples;
@@ -95,8 +95,8 @@ final class IndexBenchmark {
             heap("heap when open", 64);
             rate("absent", 100_000, () -> ids(-1).stream().noneMatch(store::holds));
             rate("present, at random", 2_000, () -> ids(1).stream().allMatch(store::holds));
-            ClientFrameScope stranger =
-                    new ClientFrameScope(
+            ClientVisibleFrames stranger =
+                    new ClientVisibleFrames(
                             store.frames(UUID.randomUUID()), List.of(), Optional.empty());
             rate(
                     "absent, to a client",

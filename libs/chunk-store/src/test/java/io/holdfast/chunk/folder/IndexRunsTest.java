@@ -168,7 +168,7 @@ class IndexRunsTest {
         UUID other = UUID.randomUUID();
         PackBackend home = new FolderPackBackend(folder, disk);
         IndexRunFolder runs = new IndexRunFolder(folder, other, disk, news::add);
-        assertThat(runs.open(FolderLoader.look(folder, home))).isEmpty();
+        assertThat(runs.open(StoreStartupScan.look(folder, home))).isEmpty();
         assertThat(news).singleElement().asString().contains("another store's");
         assertThat(SimulatedPacks.runs(folder)).isEmpty();
     }
@@ -218,8 +218,8 @@ class IndexRunsTest {
         try (FolderChunkStore store = open(SMALL)) {
             assertThat(store.holds(id(0))).isTrue();
             assertThat(store.findings())
-                    .extracting(RecoveryFinding::kind)
-                    .contains(RecoveryFinding.Kind.INDEX_REBUILT);
+                    .extracting(StartupScanFinding::kind)
+                    .contains(StartupScanFinding.Kind.INDEX_REBUILT);
         }
     }
 

@@ -80,7 +80,7 @@ class ObjectLockPlannerTest {
                                         .put(lastChild, next.get(id).bytes())
                                         .array();
         try (PackBackend home = BucketAttachment.home(folder)) {
-            FolderLoader found = FolderLoader.look(folder, home);
+            StoreStartupScan found = StoreStartupScan.look(folder, home);
             IndexRunFolder runs =
                     new IndexRunFolder(folder, found.incarnation().orElseThrow(), null, _ -> {});
             ChunkIndex index = new ChunkIndex(runs, home, 1 << 16);
@@ -98,7 +98,8 @@ class ObjectLockPlannerTest {
         }
     }
 
-    private static void sealIfOpen(PackBackend home, FolderLoader found, FolderLoader.Pack pack)
+    private static void sealIfOpen(
+            PackBackend home, StoreStartupScan found, StoreStartupScan.Pack pack)
             throws IOException {
         if (pack.listing().isEmpty()) {
             home.seal(

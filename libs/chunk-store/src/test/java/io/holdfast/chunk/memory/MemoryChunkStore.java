@@ -2,7 +2,7 @@ package io.holdfast.chunk.memory;
 
 import io.holdfast.chunk.ChunkId;
 import io.holdfast.chunk.ChunkStore;
-import io.holdfast.chunk.ClientFrameScope;
+import io.holdfast.chunk.ClientVisibleFrames;
 import io.holdfast.chunk.CompletenessProof;
 import io.holdfast.chunk.Frame;
 import io.holdfast.chunk.FrameKind;
@@ -111,7 +111,7 @@ public final class MemoryChunkStore implements ChunkStore {
     }
 
     @Override
-    public ClientFrameScope.Frames frames(UUID session) {
+    public ClientVisibleFrames.Frames frames(UUID session) {
         return new View();
     }
 
@@ -215,7 +215,7 @@ public final class MemoryChunkStore implements ChunkStore {
         closed = true;
     }
 
-    private final class View implements ClientFrameScope.Frames {
+    private final class View implements ClientVisibleFrames.Frames {
         @Override
         public int append(byte[] frame, int offset, int length) throws IOException {
             synchronized (MemoryChunkStore.this) {

@@ -1,7 +1,7 @@
 package io.holdfast.node.init;
 
 import io.holdfast.agent.config.AgentConfig;
-import io.holdfast.agent.config.AgentKeys;
+import io.holdfast.agent.config.ClientKeysFile;
 import io.holdfast.chunk.ClientKeys;
 import io.holdfast.node.api.CertificateApi;
 import io.holdfast.standard.ClientResource;
@@ -110,7 +110,7 @@ public final class ClientEnrolment {
         public void seal(ClientKeys made) throws IOException {
             keys = made;
             for (Agent agent : all) {
-                AgentKeys.save(made, agent.identity());
+                ClientKeysFile.save(made, agent.identity());
             }
         }
 

@@ -92,7 +92,7 @@ public final class DomainEnrolmentKey {
     public DomainMove move(Resource client, List<PublicKey> agents, TlsMaterial administrator) {
         return DomainMoveOrders.make(
                 client.id(),
-                DomainMoveFields.nextNumber(client),
+                DedupDomainMoveFields.nextNumber(client),
                 domain,
                 secret,
                 recoveryKey,

@@ -6,7 +6,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import io.holdfast.modeswitch.AddressMap;
 import io.holdfast.modeswitch.AddressResolution;
 import io.holdfast.modeswitch.AddressResolver;
-import io.holdfast.modeswitch.EndpointPlacement;
+import io.holdfast.modeswitch.EndpointSiteMap;
 import io.holdfast.node.config.NodeConfig;
 import io.holdfast.node.config.SiteRoleFile;
 import io.holdfast.standard.Epoch;
@@ -224,7 +224,7 @@ class ClusterInitTest {
                         Identifier.parse(
                                 "127.10.11.44:6543?WRITE:IP:127.10.11.45,dedupe,catalog:main"
                                         + "?/mtree/backup/x"),
-                        EndpointPlacement.at(Site.DR),
+                        EndpointSiteMap.at(Site.DR),
                         AddressMap.of(seed));
         assertThat(resolved).isInstanceOf(AddressResolution.Resolved.class);
         assertThat(((AddressResolution.Resolved) resolved).identifier().toString())

@@ -209,7 +209,7 @@ final class BinlogTimeFilter {
         }
     }
 
-    private static final class Chosen extends EditedBinlog {
+    private static final class Chosen extends BinlogEditingStream {
         private final BitSet chosen;
         private int number = -1;
         private boolean xa;

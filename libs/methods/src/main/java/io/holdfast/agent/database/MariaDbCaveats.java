@@ -61,7 +61,7 @@ record MariaDbCaveats(MariaDbInstance server, String database, JobMonitor monito
                         "SELECT HEX(table_name) FROM information_schema.tables WHERE table_schema = DATABASE() AND table_type = 'VIEW' ORDER BY 1");
         // Preparing checks the definer's privileges, and runs nothing.
         return List.copyOf(
-                new MariaDbBatch(server, database, monitor)
+                new MariaDbScriptRunner(server, database, monitor)
                         .each(
                                 views,
                                 view ->

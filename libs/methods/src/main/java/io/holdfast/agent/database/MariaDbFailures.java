@@ -1,6 +1,6 @@
 package io.holdfast.agent.database;
 
-import io.holdfast.agent.database.MariaDbBatch.Failure;
+import io.holdfast.agent.database.MariaDbScriptRunner.Failure;
 import io.holdfast.agent.piece.JobFailed;
 import java.util.LinkedHashMap;
 import java.util.List;

@@ -2,9 +2,9 @@ package io.holdfast.agent.database;
 
 import static io.holdfast.agent.database.MariaDbInstance.quoted;
 
-import io.holdfast.agent.database.MariaDbBatch.Failure;
 import io.holdfast.agent.database.MariaDbEventDisabler.Change;
 import io.holdfast.agent.database.MariaDbObject.Kind;
+import io.holdfast.agent.database.MariaDbScriptRunner.Failure;
 import io.holdfast.agent.piece.JobFailed;
 import io.holdfast.agent.piece.JobMonitor;
 import io.holdfast.agent.stream.StoredDump;
@@ -116,12 +116,12 @@ final class MariaDbRestore {
 
     /** Loads the dump into the staging database, and returns its views. */
     private List<MariaDbDefinition> load(StoredDump base, String original) throws IOException {
-        MariaDbDumpTracker outline = new MariaDbDumpTracker();
+        MariaDbDumpLineMapper outline = new MariaDbDumpLineMapper();
         InputStream script =
                 MariaDbDumpRewriter.of(
                         MariaDbEventDisabler.inDump(base.open(MariaDbMethod.DUMP), Change.PARK),
                         original);
-        new MariaDbBatch(server, staging, monitor)
+        new MariaDbScriptRunner(server, staging, monitor)
                 .run(
                         new LineFilterStream(script, outline),
                         failures.skips(),

@@ -1,7 +1,7 @@
 package io.holdfast.agent.database;
 
-import io.holdfast.agent.database.MariaDbBatch.Failure;
 import io.holdfast.agent.database.MariaDbObject.Kind;
+import io.holdfast.agent.database.MariaDbScriptRunner.Failure;
 import io.holdfast.agent.piece.JobFailed;
 import io.holdfast.agent.piece.JobMonitor;
 import java.io.IOException;
@@ -32,8 +32,8 @@ record MariaDbStoredCode(MariaDbInstance server, String database, JobMonitor mon
     /** The definitions that the server shows, and why it does not show the others. */
     record Read(List<MariaDbDefinition> definitions, Map<MariaDbObject, Failure> failures) {}
 
-    private MariaDbBatch batch() {
-        return new MariaDbBatch(server, database, monitor);
+    private MariaDbScriptRunner batch() {
+        return new MariaDbScriptRunner(server, database, monitor);
     }
 
     /** In the order of creation. */
@@ -140,7 +140,10 @@ record MariaDbStoredCode(MariaDbInstance server, String database, JobMonitor mon
                                             + " SQL SECURITY "
                                             + security)
                             .toList();
-            server.sql(monitor, database, MariaDbBatch.SESSION + String.join(";\n", statements));
+            server.sql(
+                    monitor,
+                    database,
+                    MariaDbScriptRunner.SESSION + String.join(";\n", statements));
         }
     }
 

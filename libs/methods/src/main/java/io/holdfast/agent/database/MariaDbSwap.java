@@ -154,7 +154,7 @@ final class MariaDbSwap {
 
     private Set<Move> failing(List<Move> moves, Function<Move, String> statement)
             throws IOException {
-        return new MariaDbBatch(server, target, lasting)
+        return new MariaDbScriptRunner(server, target, lasting)
                 .each(moves, move -> LineFilterStream.raw(statement.apply(move)) + ";")
                 .failures()
                 .keySet();
@@ -202,7 +202,7 @@ final class MariaDbSwap {
     }
 
     private void change(String statements) throws IOException {
-        server.sql(lasting, target, MariaDbBatch.SESSION + statements);
+        server.sql(lasting, target, MariaDbScriptRunner.SESSION + statements);
     }
 
     private void adoptCollation() throws IOException {

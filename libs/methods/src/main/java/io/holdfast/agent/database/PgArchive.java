@@ -123,7 +123,7 @@ final class PgArchive {
      *
      * @return the objects that were left out; none unless {@code skipFailed}
      */
-    List<String> load(String database, PgProperties properties, boolean skipFailed)
+    List<String> load(String database, PgDatabaseSettings properties, boolean skipFailed)
             throws IOException {
         JobMonitor monitor = stored.monitor();
         Set<String> skipped = new LinkedHashSet<>();
@@ -137,7 +137,7 @@ final class PgArchive {
                     } else if (tablespace.lookingAt()) {
                         if (!properties.listsTablespaces()
                                 && tablespaces.add(tablespace.group(1))) {
-                            monitor.warn(PgProperties.missingTablespace(tablespace.group(1)));
+                            monitor.warn(PgDatabaseSettings.missingTablespace(tablespace.group(1)));
                         }
                     } else if (!HARMLESS.matcher(error).find()) {
                         if (object.isEmpty() || !skipFailed) {

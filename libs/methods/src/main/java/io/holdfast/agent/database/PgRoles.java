@@ -95,7 +95,7 @@ final class PgRoles {
     }
 
     static void add(PgInstance postgres, String database, DumpWriter dump) throws IOException {
-        JsonView roles = postgres.json(dump.monitor(), PgProperties.query(QUERY, database));
+        JsonView roles = postgres.json(dump.monitor(), PgDatabaseSettings.query(QUERY, database));
         dump.add(DETAILS, roles.value().print().getBytes(UTF_8));
         dump.add(
                 NAMES,

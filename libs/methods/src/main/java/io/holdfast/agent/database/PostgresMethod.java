@@ -82,7 +82,7 @@ record PostgresMethod(String version, Path home) implements StreamMethod {
             throw new JobFailed("There is no database " + database + " on this PostgreSQL server");
         }
         PgArchive.add(postgres, database, dump);
-        PgProperties.add(postgres, database, dump);
+        PgDatabaseSettings.add(postgres, database, dump);
         PgRoles.add(postgres, database, dump);
     }
 
@@ -102,7 +102,7 @@ record PostgresMethod(String version, Path home) implements StreamMethod {
                                 .toList());
         SharedServerGuard.requireNone(stored, output, postgres::databases);
         PgDatabase target = new PgDatabase(postgres, name);
-        PgProperties properties = new PgProperties(stored);
+        PgDatabaseSettings properties = new PgDatabaseSettings(stored);
         boolean exists = target.exists(monitor);
         UndoableRestore.requireFree(stored, exists, what);
         PgRoles roles = new PgRoles(postgres, stored);

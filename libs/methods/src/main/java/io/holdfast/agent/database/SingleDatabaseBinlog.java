@@ -52,7 +52,7 @@ final class SingleDatabaseBinlog {
         return new Kept(in);
     }
 
-    private final class Kept extends EditedBinlog {
+    private final class Kept extends BinlogEditingStream {
         private int number;
 
         Kept(InputStream in) {

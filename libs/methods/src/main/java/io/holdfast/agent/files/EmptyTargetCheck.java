@@ -58,8 +58,8 @@ final class EmptyTargetCheck {
         if (start.top().type() == ManifestEntry.Type.DIRECTORY
                 && start.include().everything()
                 && !path.equals("/")
-                && TargetPathTrace.direct(TargetFolders.utf8(above))
-                        .equals(TargetPathTrace.direct(spec.target()))
+                && TargetSymlinkTrace.direct(TargetFolders.utf8(above))
+                        .equals(TargetSymlinkTrace.direct(spec.target()))
                 && !Posix.isEmpty(target, spec.target())) {
             throw new JobFailed(
                     "%s is a folder in this backup, and all that is in it would be put into %s; nothing was restored. Name %s as the target, or an empty folder"

@@ -18,7 +18,7 @@ import java.util.function.Predicate;
 final class FileCacheWriter implements PartPieces.Notes {
     private final FileCache.Writer cache;
     private final Path partFile;
-    private final Set<SourceFolder> unfinished = ConcurrentHashMap.newKeySet();
+    private final Set<FolderInProgress> unfinished = ConcurrentHashMap.newKeySet();
 
     /** @param partFile where the cache of a part piece belongs */
     FileCacheWriter(FileCache.Writer cache, Path partFile) {
@@ -26,11 +26,11 @@ final class FileCacheWriter implements PartPieces.Notes {
         this.partFile = partFile;
     }
 
-    void begun(SourceFolder folder) {
+    void begun(FolderInProgress folder) {
         unfinished.add(folder);
     }
 
-    void finished(SourceFolder folder, List<FileCache.Known> known) throws IOException {
+    void finished(FolderInProgress folder, List<FileCache.Known> known) throws IOException {
         unfinished.remove(folder);
         if (!known.isEmpty()) {
             cache.folder(folder.cachePath(), known);
@@ -40,7 +40,7 @@ final class FileCacheWriter implements PartPieces.Notes {
     @Override
     public PartPieces.Note take(Predicate<ChunkId> unsent) {
         Map<FileCache.Name, List<FileCache.Known>> known = new HashMap<>();
-        for (SourceFolder folder : unfinished) {
+        for (FolderInProgress folder : unfinished) {
             List<FileCache.Known> inFolder = folder.knownSoFar();
             inFolder.removeIf(file ->
                     file.content().stream().anyMatch(chunk -> unsent.test(chunk.reference().id())));

@@ -62,7 +62,7 @@ final class FileContentReader {
 
     /** Reads a file; empty when it vanished or cannot be read, which was told. */
     Optional<FileContent> read(
-            SourceFolder folder, byte[] name, byte[] relative, FileCache.@Nullable Known known)
+            FolderInProgress folder, byte[] name, byte[] relative, FileCache.@Nullable Known known)
             throws IOException {
         return read(folder, name, relative, FileCache.byFingerprint(known, lacking), false);
     }
@@ -106,7 +106,7 @@ final class FileContentReader {
 
     /** @param bundled whether the bytes of a tiny file are left in {@link #small}, and get no chunk */
     private Optional<FileContent> read(
-            SourceFolder folder,
+            FolderInProgress folder,
             byte[] name,
             byte[] relative,
             Map<ByteBuffer, Reference> had,
@@ -161,7 +161,7 @@ final class FileContentReader {
     }
 
     /** Opens a file, waiting for an NFS or Samba client to give up its write lease. The first attempt asks it to. */
-    private OpenFile open(SourceFolder folder, byte[] name) throws IOException {
+    private OpenFile open(FolderInProgress folder, byte[] name) throws IOException {
         long start = System.nanoTime();
         while (true) {
             try {

@@ -10,7 +10,7 @@ import org.jspecify.annotations.Nullable;
  */
 @SuppressWarnings("ArrayRecordComponent")
 record FileReadTask(
-        SourceFolder folder,
+        FolderInProgress folder,
         byte[] name,
         FileScanner.Stat stat,
         @Nullable HardLinkedFile inode,

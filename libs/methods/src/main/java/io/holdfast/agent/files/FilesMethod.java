@@ -176,7 +176,7 @@ public final class FilesMethod implements Method {
             // The folder for owners' copies is an administrator's choice, and nothing else is
             // restored above it.
             if (spec.foreign() && output.param("copy").isEmpty()) {
-                TargetPathTrace.requireDirect(spec.target());
+                TargetSymlinkTrace.requireDirect(spec.target());
             }
             if (what.getDryRun()) {
                 RestorePreview.Result seen =

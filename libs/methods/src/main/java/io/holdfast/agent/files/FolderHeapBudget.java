@@ -52,25 +52,25 @@ final class FolderHeapBudget {
     }
 
     /** Comes before a folder's first entry. */
-    synchronized void begin(SourceFolder folder) {
-        for (SourceFolder at = folder.parent; at != null; at = at.parent) {
+    synchronized void begin(FolderInProgress folder) {
+        for (FolderInProgress at = folder.parent; at != null; at = at.parent) {
             folder.heldAbove += at.held;
         }
     }
 
-    synchronized void add(SourceFolder folder, long bytes) {
+    synchronized void add(FolderInProgress folder, long bytes) {
         folder.held += bytes;
         held += bytes;
     }
 
     /** Forgets a folder that is written. */
-    synchronized void end(SourceFolder folder) {
+    synchronized void end(FolderInProgress folder) {
         held -= folder.held;
         folder.held = 0;
     }
 
     /** Whether a folder may take more. */
-    synchronized boolean hasRoom(SourceFolder folder) {
+    synchronized boolean hasRoom(FolderInProgress folder) {
         if (Math.abs(held - heldThen) > step) {
             heldThen = held;
             spareThen = measure.applyAsLong(held / SHARES + 2 * step);
@@ -79,7 +79,7 @@ final class FolderHeapBudget {
     }
 
     /** The same. @throws JobFailed when no folder may: all the rest of the tree would be left out */
-    synchronized boolean admits(SourceFolder folder) throws JobFailed {
+    synchronized boolean admits(FolderInProgress folder) throws JobFailed {
         boolean room = hasRoom(folder);
         if (spareThen < 0) {
             throw new JobFailed(

@@ -20,7 +20,7 @@ final class ReadWorkQueue {
     private final UUID job;
     private final JobMonitor monitor;
     private final Object lists = new Object();
-    private final Deque<SourceFolder> folders = new ArrayDeque<>();
+    private final Deque<FolderInProgress> folders = new ArrayDeque<>();
     private final Deque<Batch> files = new ArrayDeque<>();
     private boolean ended;
     private @Nullable Throwable failure;
@@ -29,7 +29,7 @@ final class ReadWorkQueue {
 
     /** What one thread does with the tasks that it takes. */
     interface Worker {
-        void folder(SourceFolder folder) throws IOException;
+        void folder(FolderInProgress folder) throws IOException;
 
         /** Reads one file, or the files of a {@link SmallFileBundler}. */
         void unread(List<FileReadTask> files) throws IOException;
@@ -43,7 +43,7 @@ final class ReadWorkQueue {
         this.monitor = monitor;
     }
 
-    void offer(SourceFolder folder) {
+    void offer(FolderInProgress folder) {
         synchronized (lists) {
             folders.addLast(folder);
             lists.notify();
@@ -90,7 +90,7 @@ final class ReadWorkQueue {
                 if (task == null) {
                     return;
                 }
-                if (task instanceof SourceFolder folder) {
+                if (task instanceof FolderInProgress folder) {
                     worker.folder(folder);
                 } else {
                     worker.unread(((Batch) task).files());

@@ -51,7 +51,7 @@ public final class RestoreJob {
     private final PieceKey key;
     private final JobStorage storage;
     private final JobMonitor monitor;
-    private final TargetPathTrace route = new TargetPathTrace();
+    private final TargetSymlinkTrace route = new TargetSymlinkTrace();
     private final RestoreState state;
 
     /**

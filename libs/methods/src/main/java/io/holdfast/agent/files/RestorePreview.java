@@ -20,7 +20,7 @@ public final class RestorePreview {
     private final PieceKey key;
     private final JobStorage storage;
     private final JobMonitor monitor;
-    private final TargetPathTrace route = new TargetPathTrace();
+    private final TargetSymlinkTrace route = new TargetSymlinkTrace();
     private final OwnerMapper owners;
     private final HardLinkIndex firstNames = new HardLinkIndex();
     private PrivilegedFileCounts privileged = PrivilegedFileCounts.NONE;

@@ -163,7 +163,7 @@ final class SnapshotView implements AutoCloseable {
     }
 
     /** Warns when a reader comes to a file system or subvolume that has something in it, and does not hold still. */
-    void entered(SourceFolder folder, byte[] path, JobMonitor monitor) {
+    void entered(FolderInProgress folder, byte[] path, JobMonitor monitor) {
         long device = folder.stat.device();
         if (this == NONE
                 || origins.containsKey(device)

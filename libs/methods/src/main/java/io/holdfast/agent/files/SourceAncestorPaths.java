@@ -29,9 +29,9 @@ record SourceAncestorPaths(List<byte[]> root, List<byte[]> several) {
         if (!spec.foreign()) {
             return List.of();
         }
-        String target = TargetPathTrace.direct(spec.target());
+        String target = TargetSymlinkTrace.direct(spec.target());
         return sources.stream()
-                .map(source -> TargetPathTrace.direct(TargetFolders.utf8(source)))
+                .map(source -> TargetSymlinkTrace.direct(TargetFolders.utf8(source)))
                 .filter(source -> ClientResource.isIn(source, target))
                 .map(source ->
                         PathEscaper.readings(RestoreRoot.relative(source, target)).getFirst())

@@ -21,13 +21,13 @@ final class SourceFileCounts {
     }
 
     /** The number of the source that an entry of a folder is, or is in; -1 above them. */
-    int sourceOf(SourceFolder folder, byte[] name) {
+    int sourceOf(FolderInProgress folder, byte[] name) {
         return folder.source >= 0 || files.isEmpty()
                 ? folder.source
                 : sources.indexOf(PathBytes.join(folder.path(), name));
     }
 
-    void file(SourceFolder folder, byte[] name) {
+    void file(FolderInProgress folder, byte[] name) {
         int source = sourceOf(folder, name);
         if (source >= 0) {
             files.get(source).increment();

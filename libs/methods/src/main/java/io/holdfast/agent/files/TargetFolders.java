@@ -46,7 +46,7 @@ final class TargetFolders extends FolderHandles {
      * @return its descriptor; the caller closes it
      * @throws JobFailed when somebody else's symlink is on the way
      */
-    static int openTarget(byte[] path, boolean makes, TargetPathTrace route) throws IOException {
+    static int openTarget(byte[] path, boolean makes, TargetSymlinkTrace route) throws IOException {
         SafePathResolver walk = new SafePathResolver(path);
         Deque<byte[]> names = walk.names();
         boolean wasInVolume = false;
@@ -87,7 +87,7 @@ final class TargetFolders extends FolderHandles {
         }
     }
 
-    private static FileScanner.Stat statOrMake(int folder, byte[] name, TargetPathTrace route)
+    private static FileScanner.Stat statOrMake(int folder, byte[] name, TargetSymlinkTrace route)
             throws Posix.Failure {
         route.made(false);
         try {

@@ -223,14 +223,14 @@ final class TreeReader implements PieceWriter.Source {
 
     private void begin(Worker worker, FileScanner.Stat stat, byte[] path) throws IOException {
         if (stat.type() == ManifestEntry.Type.DIRECTORY) {
-            queue.offer(new SourceFolder(null, TreePath.TOP, stat, -1));
+            queue.offer(new FolderInProgress(null, TreePath.TOP, stat, -1));
             return;
         }
         if (stat.type() != ManifestEntry.Type.FILE) {
             throw new JobFailed("Source " + source + " " + NO_DATA);
         }
         // A single file: a folder that is not written, of which only its entry is kept.
-        SourceFolder holder = new SourceFolder(null, TreePath.TOP, stat, -1);
+        FolderInProgress holder = new FolderInProgress(null, TreePath.TOP, stat, -1);
         byte[] name = TargetFolders.last(path);
         Optional<FileContent> content = worker.reader.read(holder, name, TOP, null);
         content.ifPresent(c -> {
@@ -242,7 +242,7 @@ final class TreeReader implements PieceWriter.Source {
     }
 
     /** Gives a folder an entry. False when that is more than a plain one, and left out for lack of memory. */
-    private boolean add(SourceFolder folder, ManifestEntry entry) {
+    private boolean add(FolderInProgress folder, ManifestEntry entry) {
         long more = FolderHeapBudget.beyondPlain(entry);
         if (more > 0) {
             if (!memory.hasRoom(folder)) {
@@ -256,7 +256,7 @@ final class TreeReader implements PieceWriter.Source {
         return true;
     }
 
-    private void count(SourceFolder folder, byte[] name) {
+    private void count(FolderInProgress folder, byte[] name) {
         fileCount.increment();
         monitor.countFile();
         counts.file(folder, name);
@@ -286,7 +286,7 @@ final class TreeReader implements PieceWriter.Source {
         }
 
         @Override
-        public void folder(SourceFolder folder) throws IOException {
+        public void folder(FolderInProgress folder) throws IOException {
             byte[] path = folder.path();
             memory.begin(folder);
             if (!folder.slice.isEmpty()) {
@@ -323,7 +323,7 @@ final class TreeReader implements PieceWriter.Source {
             if (!found.isEmpty() && sources.wants(path)) {
                 view.entered(folder, path, monitor);
             }
-            SourceFolder above = folder.parent;
+            FolderInProgress above = folder.parent;
             boolean mounted =
                     folder.stat.mountRoot()
                             || (above == null
@@ -358,12 +358,12 @@ final class TreeReader implements PieceWriter.Source {
             entries(folder, path, found);
         }
 
-        private boolean fits(SourceFolder folder, byte[] name) {
+        private boolean fits(FolderInProgress folder, byte[] name) {
             memory.add(folder, LargeFolderSlicer.NAME_BYTES + name.length);
             return memory.hasRoom(folder);
         }
 
-        private void entries(SourceFolder folder, byte[] path, List<byte[]> found)
+        private void entries(FolderInProgress folder, byte[] path, List<byte[]> found)
                 throws IOException {
             Map<FileCache.Name, FileCache.Known> known =
                     found.isEmpty() ? Map.of() : cache.folder(folder.cachePath());
@@ -394,7 +394,7 @@ final class TreeReader implements PieceWriter.Source {
             completed(folder);
         }
 
-        private int open(SourceFolder folder) throws IOException {
+        private int open(FolderInProgress folder) throws IOException {
             return open(folder.path());
         }
 
@@ -403,7 +403,7 @@ final class TreeReader implements PieceWriter.Source {
         }
 
         private void entry(
-                SourceFolder folder,
+                FolderInProgress folder,
                 byte[] path,
                 byte[] name,
                 Map<FileCache.Name, FileCache.Known> known)
@@ -475,10 +475,10 @@ final class TreeReader implements PieceWriter.Source {
         }
 
         private void subfolder(
-                SourceFolder folder, byte[] relative, byte[] name, FileScanner.Stat stat)
+                FolderInProgress folder, byte[] relative, byte[] name, FileScanner.Stat stat)
                 throws IOException {
-            SourceFolder below =
-                    new SourceFolder(
+            FolderInProgress below =
+                    new FolderInProgress(
                             folder, folder.at.child(name), stat, counts.sourceOf(folder, name));
             if (below.at.depth() > RestoreJob.MAX_DEPTH) {
                 monitor.leaveOut(
@@ -501,7 +501,7 @@ final class TreeReader implements PieceWriter.Source {
             queue.offer(below);
         }
 
-        private void special(SourceFolder folder, byte[] name, FileScanner.Stat stat)
+        private void special(FolderInProgress folder, byte[] name, FileScanner.Stat stat)
                 throws IOException {
             ManifestEntry.Type type = stat.type();
             int at = open(folder);
@@ -523,7 +523,7 @@ final class TreeReader implements PieceWriter.Source {
         }
 
         private void plainFile(
-                SourceFolder folder,
+                FolderInProgress folder,
                 byte[] name,
                 FileScanner.Stat stat,
                 Map<FileCache.Name, FileCache.Known> known) {
@@ -654,7 +654,12 @@ final class TreeReader implements PieceWriter.Source {
          * @param name in the folder
          * @param entry name in the piece
          */
-        void file(SourceFolder folder, byte[] name, byte[] entry, int inode, FileContent content) {
+        void file(
+                FolderInProgress folder,
+                byte[] name,
+                byte[] entry,
+                int inode,
+                FileContent content) {
             FileScanner.Stat stat = content.stat();
             ManifestEntry file =
                     ManifestEntry.file(
@@ -677,7 +682,11 @@ final class TreeReader implements PieceWriter.Source {
 
         /** All that is kept of a file besides its content; extended attributes are read now, unless it is bare. */
         private FileAttributes attributes(
-                SourceFolder folder, byte[] name, FileScanner.Stat stat, int flags, boolean bare) {
+                FolderInProgress folder,
+                byte[] name,
+                FileScanner.Stat stat,
+                int flags,
+                boolean bare) {
             SortedMap<String, byte[]> xattrs = Collections.emptySortedMap();
             int at = sourceFolder;
             try {
@@ -692,8 +701,8 @@ final class TreeReader implements PieceWriter.Source {
         }
 
         /** One entry of the folder is known; when it was the last, so is the folder. */
-        private void completed(SourceFolder folder) throws IOException {
-            SourceFolder at = folder;
+        private void completed(FolderInProgress folder) throws IOException {
+            FolderInProgress at = folder;
             while (at != null && at.pending.decrementAndGet() == 0) {
                 write(at);
                 entryBytes.addAndGet(-at.bytes);
@@ -703,13 +712,13 @@ final class TreeReader implements PieceWriter.Source {
         }
 
         /** Writes a folder's node, and enters it in the parent. */
-        private void write(SourceFolder folder) throws IOException {
+        private void write(FolderInProgress folder) throws IOException {
             List<ManifestEntry> entries = new ArrayList<>(folder.entriesSoFar());
             entries.sort(Comparator.comparing(ManifestEntry::name, Arrays::compareUnsigned));
             Reference node = folder.node(lane, entries);
             parts.finished(folder, node, entries);
             next.finished(folder, folder.knownSoFar());
-            SourceFolder above = folder.parent;
+            FolderInProgress above = folder.parent;
             if (above == null) {
                 top = entryOf(folder, node);
                 queue.end();
@@ -721,9 +730,9 @@ final class TreeReader implements PieceWriter.Source {
             }
         }
 
-        private ManifestEntry entryOf(SourceFolder folder, Reference node) {
+        private ManifestEntry entryOf(FolderInProgress folder, Reference node) {
             byte[] name = folder.at.name();
-            SourceFolder above = folder.parent;
+            FolderInProgress above = folder.parent;
             byte[] path = folder.path();
             int flags = 0;
             boolean bare = false;

@@ -125,7 +125,11 @@ class SmallFileBundlerTest {
         FileScanner.Stat stat =
                 new FileScanner.Stat(Posix.S_IFREG, uid, 0, 5, time, time, 1, 1, 0, 1, 1, false);
         return new FileReadTask(
-                new SourceFolder(null, TreePath.TOP, stat, -1), new byte[] {'a'}, stat, null, null);
+                new FolderInProgress(null, TreePath.TOP, stat, -1),
+                new byte[] {'a'},
+                stat,
+                null,
+                null);
     }
 
     private void assertRestored(BackupJob.Result piece, String target) throws Exception {

@@ -92,7 +92,7 @@ class SourcesTest {
         byte[] name = "n".repeat(250).getBytes(StandardCharsets.US_ASCII);
         int top =
                 TargetFolders.openTarget(
-                        PathBytes.of(source.resolve("etc")), false, new TargetPathTrace());
+                        PathBytes.of(source.resolve("etc")), false, new TargetSymlinkTrace());
         int at = top;
         for (int i = 0; i < RestoreJob.MAX_DEPTH; i++) {
             Posix.mkdirat(at, name, 0700);

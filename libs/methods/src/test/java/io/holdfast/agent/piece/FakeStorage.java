@@ -1,7 +1,7 @@
 package io.holdfast.agent.piece;
 
 import io.holdfast.chunk.ChunkId;
-import io.holdfast.chunk.ClientFrameScope;
+import io.holdfast.chunk.ClientVisibleFrames;
 import io.holdfast.chunk.memory.MemoryChunkStore;
 import io.holdfast.storage.client.FrameSink;
 import java.io.IOException;
@@ -23,8 +23,8 @@ public final class FakeStorage implements JobStorage {
     public Runnable beforePut = () -> {};
     public Runnable beforeDurable = () -> {};
     private UUID client = UUID.randomUUID();
-    private ClientFrameScope view =
-            new ClientFrameScope(store.frames(client), List.of(), Optional.empty());
+    private ClientVisibleFrames view =
+            new ClientVisibleFrames(store.frames(client), List.of(), Optional.empty());
     public Step beforeRead = () -> {};
 
     /** Something that a test does. */
@@ -40,7 +40,9 @@ public final class FakeStorage implements JobStorage {
     /** A new session of a client. */
     public synchronized FakeStorage begin(UUID of) {
         client = of;
-        view = new ClientFrameScope(store.frames(UUID.randomUUID()), List.of(), Optional.empty());
+        view =
+                new ClientVisibleFrames(
+                        store.frames(UUID.randomUUID()), List.of(), Optional.empty());
         return this;
     }
 

@@ -6,8 +6,8 @@ import com.google.common.util.concurrent.Uninterruptibles;
 import io.holdfast.node.api.ApiException;
 import io.holdfast.node.api.Caller;
 import io.holdfast.node.api.ErrorView;
+import io.holdfast.node.cli.CommandFormSpec;
 import io.holdfast.node.cli.CommandInvocation;
-import io.holdfast.node.cli.ConsoleCommand;
 import io.holdfast.node.cli.ExitCode;
 import io.holdfast.node.client.ApiJson;
 import io.holdfast.web.page.PageLinks;
@@ -89,7 +89,7 @@ public final class CommandRun {
 
     private final String id = UUID.randomUUID().toString();
     private final Caller owner;
-    private final ConsoleCommand command;
+    private final CommandFormSpec command;
     private final String line;
     private final Map<String, String> values;
     private final CommandTranscript out = new CommandTranscript(RESULT_CHARS);
@@ -164,7 +164,7 @@ public final class CommandRun {
     }
 
     /** Which command. */
-    public ConsoleCommand offer() {
+    public CommandFormSpec offer() {
         return command;
     }
 

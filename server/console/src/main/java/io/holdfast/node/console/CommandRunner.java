@@ -3,9 +3,9 @@ package io.holdfast.node.console;
 import io.holdfast.node.api.ApiException;
 import io.holdfast.node.api.Caller;
 import io.holdfast.node.api.Origin;
+import io.holdfast.node.cli.CommandFormSpec;
 import io.holdfast.node.cli.CommandInvocation;
-import io.holdfast.node.cli.CommandSandbox;
-import io.holdfast.node.cli.ConsoleCommand;
+import io.holdfast.node.cli.InServerCommandRunner;
 import io.micronaut.http.HttpResponse;
 import jakarta.annotation.PreDestroy;
 import jakarta.inject.Singleton;
@@ -18,7 +18,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 
 /**
- * Runs {@code holdfast} commands in this process as the requesting user ({@link CommandSandbox}). Keeps their output in memory for
+ * Runs {@code holdfast} commands in this process as the requesting user ({@link InServerCommandRunner}). Keeps their output in memory for
  * a while, visible only to that user. Thread-safe.
  */
 @Singleton
@@ -40,17 +40,17 @@ public final class CommandRunner {
     private final List<CommandRun> runs = new ArrayList<>();
 
     /** The address of a command's form. */
-    public static String path(ConsoleCommand command) {
+    public static String path(CommandFormSpec command) {
         return "/do/" + command.words().replace(' ', '/');
     }
 
     /** Whether the command with these words is offered to the person. The node still authorizes each of its calls. */
     public static boolean may(ConsoleRequest visit, String words) {
-        return ConsoleCommand.find(words).filter(o -> o.isFor(visit.rights())).isPresent();
+        return CommandFormSpec.find(words).filter(o -> o.isFor(visit.rights())).isPresent();
     }
 
     /** The same, or it throws the refusal. */
-    public static void require(ConsoleRequest visit, ConsoleCommand command) {
+    public static void require(ConsoleRequest visit, CommandFormSpec command) {
         if (!may(visit, command.words())) {
             throw ApiException.forbidden(
                     "As "
@@ -100,8 +100,8 @@ public final class CommandRunner {
                         invocation,
                         LONGEST,
                         (out, err) -> {
-                            try (CommandSandbox sandbox =
-                                    new CommandSandbox(invocation, context, typed)) {
+                            try (InServerCommandRunner sandbox =
+                                    new InServerCommandRunner(invocation, context, typed)) {
                                 int code = origin.during(() -> sandbox.run(out, err, json));
                                 if (sandbox.isUnconfirmed()) {
                                     return CommandRun.State.UNCONFIRMED;

@@ -8,7 +8,7 @@ import io.holdfast.agent.proto.v1.TellReply;
 import io.holdfast.agent.proto.v1.TellRequest;
 import io.holdfast.node.api.ApiException;
 import io.holdfast.node.init.AgentPublicKey;
-import io.holdfast.node.init.DomainMoveFields;
+import io.holdfast.node.init.DedupDomainMoveFields;
 import io.holdfast.node.state.PeerClients;
 import io.holdfast.node.state.StateQueries;
 import io.holdfast.replication.state.JobRecord;
@@ -30,7 +30,7 @@ public final class DomainMoveDelivery {
 
     /** The client's newest move, if that leads to the domain that the client is recorded in. */
     public static Optional<DomainMove> of(StateQueries lookup, Resource client) {
-        return DomainMoveFields.move(client)
+        return DedupDomainMoveFields.move(client)
                 .filter(move ->
                         lookup.client(client.id())
                                 .map(known -> WireCodec.bytes(lookup.key(known).domain()))

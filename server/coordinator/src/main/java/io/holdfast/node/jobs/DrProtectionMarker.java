@@ -6,9 +6,9 @@ import io.holdfast.node.state.PeerClients;
 import io.holdfast.node.state.PoolQueries;
 import io.holdfast.node.state.StateQueries;
 import io.holdfast.replication.raft.CommittedWrite;
-import io.holdfast.replication.state.AwaitedPieces;
 import io.holdfast.replication.state.ClusterState;
 import io.holdfast.replication.state.JobRecord;
+import io.holdfast.replication.state.ReplicationWaitRules;
 import io.holdfast.replication.state.StateCommand;
 import io.holdfast.standard.CatalogRecord;
 import io.holdfast.standard.CatalogResource;
@@ -40,7 +40,7 @@ import org.slf4j.LoggerFactory;
  * before it takes one), the other site's catalog has its row, and the job's record is acknowledged by
  * the other site. The mark is shown once it is acknowledged there itself.
  *
- * <p>Runs on the active leader. A round asks each store once, a pool for each client apart ({@link ClientPieceChecks}), and the catalog for each piece that the store has. Its marks are written side by
+ * <p>Runs on the active leader. A round asks each store once, a pool for each client apart ({@link PiecePresenceQueries}), and the catalog for each piece that the store has. Its marks are written side by
  * side, as backups end side by side: one after the other they would fall behind all night.
  */
 public final class DrProtectionMarker {
@@ -54,9 +54,9 @@ public final class DrProtectionMarker {
 
     private final ClusterLog log;
     private final PeerClients peers;
-    private final ProtectionMarks marks = new ProtectionMarks();
-    private final ClientPieceChecks proofs =
-            new ClientPieceChecks(Duration.ofSeconds(1), System::nanoTime);
+    private final DrMarkAckTracker marks = new DrMarkAckTracker();
+    private final PiecePresenceQueries proofs =
+            new PiecePresenceQueries(Duration.ofSeconds(1), System::nanoTime);
     private volatile BooleanSupplier isOtherSiteHurt = () -> false;
 
     public DrProtectionMarker(ClusterLog log, PeerClients peers) {
@@ -122,7 +122,7 @@ public final class DrProtectionMarker {
      */
     List<JobRecord> whereNeeded(StateQueries lookup, List<JobRecord> waiting) {
         Site active = lookup.state().epoch().site();
-        AwaitedPieces awaited = new AwaitedPieces(lookup.state());
+        ReplicationWaitRules awaited = new ReplicationWaitRules(lookup.state());
         Predicate<JobRecord> isHere = job -> job.epoch().site() == active && awaited.includes(job);
         List<JobRecord> there = stored(lookup, waiting, active.peer());
         Set<JobRecord> found =

@@ -1,11 +1,11 @@
 package io.holdfast.node.rehearsal;
 
 import io.holdfast.chunk.ChunkId;
-import io.holdfast.chunk.ClientFrameScope;
+import io.holdfast.chunk.ClientVisibleFrames;
 import io.holdfast.chunk.Frame;
 import io.holdfast.chunk.MarkQueue;
+import io.holdfast.chunk.ReadOnlyStoreView;
 import io.holdfast.chunk.StoreException;
-import io.holdfast.chunk.StoreSnapshot;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.BitSet;
@@ -21,8 +21,8 @@ final class FrameIntegrityCheck {
     private static final UUID NOBODY = new UUID(0, 0);
 
     private final RehearsalSandbox sandbox;
-    private final StoreSnapshot view;
-    private final ClientFrameScope.Frames store;
+    private final ReadOnlyStoreView view;
+    private final ClientVisibleFrames.Frames store;
     private final List<String> problems = new ArrayList<>();
     private long frames;
     private long bytes;

@@ -224,7 +224,7 @@ public final class RehearsalRunner implements AutoCloseable {
                                     random))) {
                 opened(sandbox);
                 run.play(sandbox, catalog.orElseThrow());
-                RecoveryCheck.play(config, sandbox, run);
+                BareMetalRecoveryCheck.play(config, sandbox, run);
             }
             run.step("sandbox removed", "");
         } catch (InterruptedException e) {

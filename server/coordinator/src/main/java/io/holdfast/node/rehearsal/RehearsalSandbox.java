@@ -5,7 +5,7 @@ import io.holdfast.agent.proto.v1.Ticket;
 import io.holdfast.agent.proto.v1.TicketBody;
 import io.holdfast.catalog.CatalogDatabase;
 import io.holdfast.chunk.ChunkStore;
-import io.holdfast.chunk.StoreSnapshot;
+import io.holdfast.chunk.ReadOnlyStoreView;
 import io.holdfast.common.BindAddress;
 import io.holdfast.common.SecurityAlarmLog;
 import io.holdfast.node.site.LogTailFile;
@@ -51,7 +51,7 @@ import org.slf4j.LoggerFactory;
  * <tr><td>promise</td><td>an {@link EpochGuard} of its own, which begins where production's stands</td></tr>
  * <tr><td>Raft groups</td><td>a Raft server of its own with one member; random lineage ids</td></tr>
  * <tr><td>catalog</td><td>a consistent copy</td></tr>
- * <tr><td>chunk store</td><td>a {@link StoreSnapshot}, served at a port of its own</td></tr>
+ * <tr><td>chunk store</td><td>a {@link ReadOnlyStoreView}, served at a port of its own</td></tr>
  * </table>
  */
 final class RehearsalSandbox implements AutoCloseable {
@@ -69,7 +69,7 @@ final class RehearsalSandbox implements AutoCloseable {
     private final LogTail tail;
     private final EpochGuard guard;
     private final CatalogDatabase catalog;
-    private final StoreSnapshot view;
+    private final ReadOnlyStoreView view;
     private final RaftHost raft;
     private final ChannelCache channels;
     private final int storagePort;
@@ -116,7 +116,7 @@ final class RehearsalSandbox implements AutoCloseable {
             tail = LogTailFile.read(tailFile);
             guard = EpochGuard.create(folder.resolve("promise"), of.promise());
             catalog = own(of.catalog().copyTo(Files.createDirectory(folder.resolve("catalog"))));
-            view = own(new StoreSnapshot(of.store()));
+            view = own(new ReadOnlyStoreView(of.store()));
             Path raftFolder = folder.resolve("raft");
             raft =
                     own(
@@ -187,7 +187,7 @@ final class RehearsalSandbox implements AutoCloseable {
         return catalog;
     }
 
-    public StoreSnapshot view() {
+    public ReadOnlyStoreView view() {
         return view;
     }
 

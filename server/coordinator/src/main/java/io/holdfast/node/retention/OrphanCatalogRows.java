@@ -8,10 +8,10 @@ import io.holdfast.node.state.ClusterLog;
 import io.holdfast.node.state.PeerClients;
 import io.holdfast.node.state.StateQueries;
 import io.holdfast.node.stores.CatalogRowBuilder;
-import io.holdfast.replication.state.AwaitedPieces;
 import io.holdfast.replication.state.ClusterState;
 import io.holdfast.replication.state.JobRecord;
 import io.holdfast.replication.state.JobState;
+import io.holdfast.replication.state.ReplicationWaitRules;
 import io.holdfast.replication.state.StateCommand;
 import io.holdfast.standard.Endpoint;
 import io.holdfast.standard.Identifier;
@@ -42,7 +42,7 @@ final class OrphanCatalogRows {
         if (lookup.state().forcedMicros() != 0) {
             return;
         }
-        for (UUID client : new AwaitedPieces(lookup.state()).revokedClients()) {
+        for (UUID client : new ReplicationWaitRules(lookup.state()).revokedClients()) {
             CatalogResponses<CatalogPiece> asked =
                     CatalogResponses.passive(
                             peers,
@@ -97,7 +97,7 @@ final class OrphanCatalogRows {
 
     /** Their jobs, as the cluster state should have them. Pure. */
     static List<JobRecord> unrecorded(ClusterState state, List<CatalogPiece> listed) {
-        AwaitedPieces awaited = new AwaitedPieces(state);
+        ReplicationWaitRules awaited = new ReplicationWaitRules(state);
         return listed.stream()
                 .filter(piece -> piece.forgotten().isEmpty())
                 .map(CatalogPiece::row)

@@ -12,9 +12,9 @@ import io.holdfast.node.state.PeerClients;
 import io.holdfast.node.state.StateQueries;
 import io.holdfast.node.stores.StoreGcClients;
 import io.holdfast.replication.pool.PoolMemberClient;
-import io.holdfast.replication.state.AwaitedPieces;
 import io.holdfast.replication.state.ClusterState;
 import io.holdfast.replication.state.ExpiredPiece;
+import io.holdfast.replication.state.ReplicationWaitRules;
 import io.holdfast.replication.state.StateCommand;
 import java.io.IOException;
 import java.util.ArrayList;
@@ -95,7 +95,7 @@ final class OrphanPieces {
     /** Those of the passive site's rows that can be ended: of a revoked client, and never protected. Pure. */
     static List<CatalogRow> givenUp(
             List<CatalogRow> elsewhere, ClusterState state, long nowMicros) {
-        AwaitedPieces awaited = new AwaitedPieces(state);
+        ReplicationWaitRules awaited = new ReplicationWaitRules(state);
         return elsewhere.stream()
                 .filter(row ->
                         RetentionService.jobOf(row.record())

@@ -1,7 +1,7 @@
 package io.holdfast.node.site;
 
+import io.holdfast.replication.site.JobMergeResult;
 import io.holdfast.replication.site.NodeDescription;
-import io.holdfast.replication.site.RecoveredJobs;
 import io.holdfast.replication.site.SiteClient;
 import io.holdfast.replication.state.ClusterState;
 import io.holdfast.replication.state.DivergenceDetector;
@@ -54,7 +54,7 @@ final class DivergenceHandover {
             handOvers.put(tail.lineage(), mine);
         }
         if (!mine.offered().isEmpty()) {
-            RecoveredJobs recovered = client.recover(epoch, tail.lineage(), mine.offered());
+            JobMergeResult recovered = client.recover(epoch, tail.lineage(), mine.offered());
             LOG.info(
                     "Offered {} backups of lineage {}: {} merged, {} known",
                     mine.offered().size(),

@@ -8,14 +8,14 @@ import io.holdfast.node.state.StateQueries;
 import io.holdfast.replication.raft.RaftGroupSpec;
 import io.holdfast.replication.raft.RaftHost;
 import io.holdfast.replication.raft.SubmitException;
+import io.holdfast.replication.site.JobMergeResult;
 import io.holdfast.replication.site.NodeDescription;
 import io.holdfast.replication.site.NodeStatus;
 import io.holdfast.replication.site.RaftSiteHandler;
-import io.holdfast.replication.site.RecoveredJobs;
 import io.holdfast.replication.site.SiteAckSender;
-import io.holdfast.replication.state.AwaitedPieces;
 import io.holdfast.replication.state.JobRecord;
 import io.holdfast.replication.state.LogTail;
+import io.holdfast.replication.state.ReplicationWaitRules;
 import io.holdfast.standard.CatalogRecord;
 import io.holdfast.standard.Endpoint;
 import io.holdfast.standard.Epoch;
@@ -173,10 +173,10 @@ public final class NodeSiteHandler extends RaftSiteHandler {
     }
 
     @Override
-    public RecoveredJobs recover(Epoch epoch, UUID fromLineage, List<JobRecord> jobs)
+    public JobMergeResult recover(Epoch epoch, UUID fromLineage, List<JobRecord> jobs)
             throws IOException {
         StateQueries lookup = StateQueries.in(log.state());
-        AwaitedPieces awaited = new AwaitedPieces(lookup.state());
+        ReplicationWaitRules awaited = new ReplicationWaitRules(lookup.state());
         List<CatalogRecord> lacking = new ArrayList<>();
         for (JobRecord job : jobs) {
             boolean known =
@@ -191,9 +191,9 @@ public final class NodeSiteHandler extends RaftSiteHandler {
         if (!lacking.isEmpty()) {
             throw new SubmitException.Unavailable(
                     "Backups have not arrived yet, among them "
-                            + AwaitedPieces.whose(lacking)
+                            + ReplicationWaitRules.whose(lacking)
                             + ". "
-                            + AwaitedPieces.ADVICE
+                            + ReplicationWaitRules.ADVICE
                             + " (once more, if it was backed up there after its revocation)",
                     null);
         }

@@ -6,17 +6,17 @@ import io.holdfast.modeswitch.EpochChangeKind;
 import io.holdfast.node.config.SiteRoleFile;
 import io.holdfast.replication.raft.RaftGroupSpec;
 import io.holdfast.replication.raft.RaftHost;
+import io.holdfast.replication.raft.RaftLogEligibility;
 import io.holdfast.replication.raft.RaftMember;
 import io.holdfast.replication.raft.RefusedException;
-import io.holdfast.replication.raft.StorageAdmission;
 import io.holdfast.replication.raft.SubmitException;
 import io.holdfast.replication.site.NodeDescription;
 import io.holdfast.replication.site.SiteAckSender;
 import io.holdfast.replication.site.SiteClient;
-import io.holdfast.replication.state.ApplyResult;
 import io.holdfast.replication.state.ClusterState;
 import io.holdfast.replication.state.CommandEntry;
 import io.holdfast.replication.state.CommandReply;
+import io.holdfast.replication.state.LogEntryResult;
 import io.holdfast.replication.state.LogTail;
 import io.holdfast.replication.state.ReferentialIntegrity;
 import io.holdfast.replication.state.SeedSnapshot;
@@ -77,7 +77,7 @@ public final class SiteSwitchSteps implements SiteDependencies.Steps {
     private final RaftHost raft;
     private final SiteAckSender sender;
     private final PeerMonitor watch;
-    private final StorageAdmission admission;
+    private final RaftLogEligibility admission;
     private final Path roleFile;
     private final Path folder;
 
@@ -101,7 +101,7 @@ public final class SiteSwitchSteps implements SiteDependencies.Steps {
             RaftHost raft,
             SiteAckSender sender,
             PeerMonitor watch,
-            StorageAdmission admission,
+            RaftLogEligibility admission,
             Path roleFile,
             Path folder)
             throws IOException {
@@ -545,7 +545,7 @@ public final class SiteSwitchSteps implements SiteDependencies.Steps {
         ClusterState state = ClusterState.empty();
         long index = 0;
         for (StateCommand command : commands) {
-            ApplyResult applied =
+            LogEntryResult applied =
                     state.apply(
                             new CommandEntry(UUID.randomUUID(), epoch, nowMicros, command),
                             ++index);

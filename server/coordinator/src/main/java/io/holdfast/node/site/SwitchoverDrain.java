@@ -5,11 +5,11 @@ import io.holdfast.node.jobs.JobDrainPlanner;
 import io.holdfast.node.jobs.SwitchoverTimeouts;
 import io.holdfast.node.state.ClusterStateStore;
 import io.holdfast.node.state.StateQueries;
-import io.holdfast.replication.state.AwaitedPieces;
 import io.holdfast.replication.state.ClusterState;
 import io.holdfast.replication.state.JobRecord;
 import io.holdfast.replication.state.JobState;
 import io.holdfast.replication.state.PendingSwitchover;
+import io.holdfast.replication.state.ReplicationWaitRules;
 import io.holdfast.replication.state.StateCommand;
 import io.holdfast.standard.Epoch;
 import io.holdfast.transport.wire.RemoteException;
@@ -225,7 +225,7 @@ public final class SwitchoverDrain {
     static String waitsFor(ClusterState state) {
         List<JobRecord> awaited = state.awaitedPieces();
         if (!awaited.isEmpty()) {
-            return " Backups not there: " + lacking(awaited) + ". " + AwaitedPieces.ADVICE;
+            return " Backups not there: " + lacking(awaited) + ". " + ReplicationWaitRules.ADVICE;
         }
         return state.unprotectedPieces().isEmpty()
                 ? ""

@@ -1,7 +1,7 @@
 package io.holdfast.node.state;
 
 import io.holdfast.node.api.ApiException;
-import io.holdfast.node.init.DomainMoveFields;
+import io.holdfast.node.init.DedupDomainMoveFields;
 import io.holdfast.replication.state.StateCommand;
 import io.holdfast.standard.Release;
 import io.holdfast.standard.Resource;
@@ -58,7 +58,7 @@ public final class MixedVersionGuard {
         // A leader of 0.2 would not bring the move to the client's agents, and their backups would
         // fail.
         return resource.type() == Resource.Type.CLIENT
-                        && resource.optional().containsKey(DomainMoveFields.MOVE)
+                        && resource.optional().containsKey(DedupDomainMoveFields.MOVE)
                 ? Optional.of(new Release(0, 3, 0))
                 : Optional.empty();
     }

@@ -2,7 +2,7 @@ package io.holdfast.node.state;
 
 import io.holdfast.modeswitch.AddressResolution;
 import io.holdfast.modeswitch.AddressResolver;
-import io.holdfast.modeswitch.EndpointPlacement;
+import io.holdfast.modeswitch.EndpointSiteMap;
 import io.holdfast.node.api.ApiException;
 import io.holdfast.node.api.IdentifierView;
 import io.holdfast.replication.state.ClusterState;
@@ -50,7 +50,7 @@ public final class StateQueries {
     private static final DerivedValues.Key<List<Client>> LISTED = new DerivedValues.Key<>();
 
     private final ClusterState state;
-    private final EndpointPlacement placement;
+    private final EndpointSiteMap placement;
 
     private final Map<String, GroupResource> groups = new ConcurrentHashMap<>();
 
@@ -65,7 +65,7 @@ public final class StateQueries {
     private StateQueries(ClusterState state, @Nullable List<UUID> only) {
         this.state = state;
         this.only = only;
-        this.placement = new EndpointPlacement(state.epoch().site(), overrides());
+        this.placement = new EndpointSiteMap(state.epoch().site(), overrides());
     }
 
     /** Where storages that were lost are served: their addresses, and those of their devices. */
@@ -311,7 +311,7 @@ public final class StateQueries {
 
     /** Where an identifier would be dialled with everything at one site. */
     AddressResolution resolve(Identifier logical, Site site) {
-        return AddressResolver.resolve(logical, EndpointPlacement.at(site), state.addresses());
+        return AddressResolver.resolve(logical, EndpointSiteMap.at(site), state.addresses());
     }
 
     /** The physical identifier. @throws ApiException REFUSED naming the address without a mapping */
@@ -355,7 +355,7 @@ public final class StateQueries {
 
     /** Where a local endpoint is served at a site; empty when nothing maps it. */
     public Optional<Endpoint> at(Endpoint local, Site site) {
-        return AddressResolver.endpoint(local, EndpointPlacement.at(site), state.addresses());
+        return AddressResolver.endpoint(local, EndpointSiteMap.at(site), state.addresses());
     }
 
     /** Where a local endpoint is served now; empty when nothing maps it. */

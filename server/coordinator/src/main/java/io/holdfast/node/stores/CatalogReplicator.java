@@ -13,9 +13,9 @@ import io.holdfast.node.api.ApiException;
 import io.holdfast.node.state.PeerClients;
 import io.holdfast.node.state.StateQueries;
 import io.holdfast.node.view.HealthChecks.Fact;
-import io.holdfast.replication.state.AwaitedPieces;
 import io.holdfast.replication.state.ClusterState;
 import io.holdfast.replication.state.JobRecord;
+import io.holdfast.replication.state.ReplicationWaitRules;
 import io.holdfast.standard.CatalogResource;
 import io.holdfast.standard.Endpoint;
 import io.holdfast.standard.Site;
@@ -225,7 +225,7 @@ public final class CatalogReplicator {
     }
 
     /**
-     * Whether a database has a row of its own for each of these that is {@link AwaitedPieces}. No waiting makes two rows of one piece
+     * Whether a database has a row of its own for each of these that is {@link ReplicationWaitRules}. No waiting makes two rows of one piece
      * agree, and a client can bring them about: they are told, and keep nobody else from SYNC.
      */
     private boolean listsAwaited(End from, End to, List<CatalogStatus.DeferredChange> rows)
@@ -234,7 +234,7 @@ public final class CatalogReplicator {
             return true;
         }
         ClusterState state = record.get();
-        AwaitedPieces awaited = new AwaitedPieces(state);
+        ReplicationWaitRules awaited = new ReplicationWaitRules(state);
         // What the record tells needs no call.
         Set<UUID> givenUp =
                 piecesOf(
@@ -256,7 +256,7 @@ public final class CatalogReplicator {
 
     /** Whether a page is the end of its outbox, and has only rows that are not awaited: no later entry passes them over. */
     private boolean isGivenUp(List<OutboxEntry> page, CatalogStatus source, Site at) {
-        AwaitedPieces awaited = new AwaitedPieces(record.get());
+        ReplicationWaitRules awaited = new ReplicationWaitRules(record.get());
         return page.getLast().seq() >= source.lastSeq()
                 && page.stream()
                         .map(entry -> entry.change().written())
@@ -302,7 +302,9 @@ public final class CatalogReplicator {
         Set<UUID> clients = leftOut.get(way);
         Set<UUID> still = new HashSet<>();
         for (UUID client :
-                clients == null ? new AwaitedPieces(record.get()).revokedClients() : clients) {
+                clients == null
+                        ? new ReplicationWaitRules(record.get()).revokedClients()
+                        : clients) {
             Optional<PageToken> next = Optional.empty();
             do {
                 CatalogPage page = from.client().list(listed(only).ofClient(client), next, BATCH);
@@ -317,13 +319,13 @@ public final class CatalogReplicator {
         leftOut.put(way, still);
     }
 
-    /** Gives a database all that another one lists, and is {@link AwaitedPieces}. @return whether it has it now */
+    /** Gives a database all that another one lists, and is {@link ReplicationWaitRules}. @return whether it has it now */
     private boolean copy(End from, End to, CatalogStatus source, Optional<String> only)
             throws RemoteException {
         if (!isDue(List.of("copy", source.database(), to.endpoint()), COPY)) {
             return false;
         }
-        AwaitedPieces awaited = new AwaitedPieces(record.get());
+        ReplicationWaitRules awaited = new ReplicationWaitRules(record.get());
         Optional<PageToken> next = Optional.empty();
         long copied = 0;
         int waiting = 0;

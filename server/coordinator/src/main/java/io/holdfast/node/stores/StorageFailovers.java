@@ -14,11 +14,11 @@ import io.holdfast.node.state.PoolQueries;
 import io.holdfast.node.state.StateQueries;
 import io.holdfast.node.view.ApiViews;
 import io.holdfast.replication.pool.PoolSyncStatus;
-import io.holdfast.replication.state.AwaitedPieces;
 import io.holdfast.replication.state.ClusterState;
 import io.holdfast.replication.state.ExpiredPiece;
 import io.holdfast.replication.state.FailedOverStorage;
 import io.holdfast.replication.state.JobRecord;
+import io.holdfast.replication.state.ReplicationWaitRules;
 import io.holdfast.replication.state.StateCommand;
 import io.holdfast.standard.CatalogRecord;
 import io.holdfast.standard.DeviceResource;
@@ -257,14 +257,15 @@ public final class StorageFailovers {
         if (lacks.isPresent()) {
             throw refused(
                     "The store at " + store + " lacks " + lacks.get(),
-                    "They are being copied; see: holdfast storage list. " + AwaitedPieces.ADVICE);
+                    "They are being copied; see: holdfast storage list. "
+                            + ReplicationWaitRules.ADVICE);
         }
     }
 
     /** A job that is forgotten counts as protected: those of a revoked client's pieces that DR never had come back, without the mark. */
     private void remember(List<CatalogRow> notAtDr) {
         ClusterState state = log.state();
-        AwaitedPieces awaited = new AwaitedPieces(state);
+        ReplicationWaitRules awaited = new ReplicationWaitRules(state);
         notAtDr.stream()
                 .filter(row -> awaited.isLeftElsewhere(row.record(), Site.DR))
                 .filter(row ->
@@ -282,7 +283,7 @@ public final class StorageFailovers {
     /** Which of the pieces that a store misses keep it from taking over, for display; empty when none does. */
     static Optional<String> lacks(
             ClusterState state, List<CatalogRow> wanted, Set<ChunkId> missing, Site home) {
-        AwaitedPieces awaited = new AwaitedPieces(state);
+        ReplicationWaitRules awaited = new ReplicationWaitRules(state);
         List<CatalogRecord> rows =
                 wanted.stream()
                         .filter(row -> missing.contains(row.header()))
@@ -296,7 +297,7 @@ public final class StorageFailovers {
                                 + " of "
                                 + wanted.size()
                                 + " backups: "
-                                + AwaitedPieces.whose(rows));
+                                + ReplicationWaitRules.whose(rows));
     }
 
     private static List<ChunkId> headers(List<CatalogRow> rows) {

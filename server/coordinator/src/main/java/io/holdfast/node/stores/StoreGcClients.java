@@ -10,12 +10,12 @@ import io.holdfast.node.state.ClusterLog;
 import io.holdfast.node.state.PeerClients;
 import io.holdfast.node.state.PoolQueries;
 import io.holdfast.node.state.StateQueries;
-import io.holdfast.replication.state.AwaitedPieces;
 import io.holdfast.replication.state.ClusterState;
 import io.holdfast.replication.state.DivergentJob;
 import io.holdfast.replication.state.GcRun;
 import io.holdfast.replication.state.JobRecord;
 import io.holdfast.replication.state.JobState;
+import io.holdfast.replication.state.ReplicationWaitRules;
 import io.holdfast.replication.state.StateCommand;
 import io.holdfast.standard.DeviceResource;
 import io.holdfast.standard.Endpoint;
@@ -222,7 +222,7 @@ public final class StoreGcClients {
                                         job ->
                                                 job.pieceHeader()
                                                         .filter(_ -> job.state().isComplete()))),
-                new AwaitedPieces(state).revokedUntil());
+                new ReplicationWaitRules(state).revokedUntil());
     }
 
     private static boolean isOver(JobRecord job, long nowMicros, Duration since) {

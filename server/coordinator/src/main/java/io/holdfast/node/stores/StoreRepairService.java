@@ -11,10 +11,10 @@ import io.holdfast.node.state.PoolQueries;
 import io.holdfast.node.state.StateQueries;
 import io.holdfast.replication.pool.PoolRebalancer;
 import io.holdfast.replication.ship.StoreScrubber;
-import io.holdfast.replication.state.AwaitedPieces;
 import io.holdfast.replication.state.ClusterState;
 import io.holdfast.replication.state.ExpiredPiece;
 import io.holdfast.replication.state.JobRecord;
+import io.holdfast.replication.state.ReplicationWaitRules;
 import io.holdfast.standard.Endpoint;
 import io.holdfast.standard.Identifier;
 import io.holdfast.standard.Site;
@@ -152,7 +152,7 @@ public final class StoreRepairService implements AutoCloseable {
 
     /** A store may have taken over without a revoked client's pieces: to fetch them could fill its disk. */
     private static Predicate<JobRecord> isProven(ClusterState state, Site site) {
-        AwaitedPieces awaited = new AwaitedPieces(state);
+        ReplicationWaitRules awaited = new ReplicationWaitRules(state);
         return job ->
                 job.isProtected()
                         && job.row().filter(row -> awaited.isLeftAtDr(row, site)).isEmpty();
@@ -163,7 +163,7 @@ public final class StoreRepairService implements AutoCloseable {
         if (!state.isSeeded()) {
             return Set.of();
         }
-        AwaitedPieces awaited = new AwaitedPieces(state);
+        ReplicationWaitRules awaited = new ReplicationWaitRules(state);
         return pieces(
                 state,
                 own,

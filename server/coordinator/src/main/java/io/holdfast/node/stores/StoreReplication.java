@@ -15,15 +15,15 @@ import io.holdfast.node.state.PoolQueries;
 import io.holdfast.node.state.StateQueries;
 import io.holdfast.replication.pool.FallbackStores;
 import io.holdfast.replication.ship.FrameShipper;
-import io.holdfast.replication.ship.PoolIdentity;
+import io.holdfast.replication.ship.RemotePoolIncarnation;
 import io.holdfast.replication.ship.RemoteRepairSource;
 import io.holdfast.replication.ship.ShipOptions;
 import io.holdfast.replication.ship.ShipReport;
 import io.holdfast.replication.ship.ShipStatus;
 import io.holdfast.replication.site.NodeDescription;
-import io.holdfast.replication.state.AwaitedPieces;
 import io.holdfast.replication.state.ClusterState;
 import io.holdfast.replication.state.ExpiredPiece;
+import io.holdfast.replication.state.ReplicationWaitRules;
 import io.holdfast.standard.CatalogRecord;
 import io.holdfast.standard.Endpoint;
 import io.holdfast.standard.Epoch;
@@ -206,7 +206,7 @@ public final class StoreReplication implements AutoCloseable {
                                 new PoolClient(
                                         map,
                                         member -> client.apply(member.endpoint()),
-                                        new PoolIdentity(folder)))
+                                        new RemotePoolIncarnation(folder)))
                         .orElseGet(() -> client.apply(to.storage()));
         FrameShipper made =
                 new FrameShipper(
@@ -297,7 +297,7 @@ public final class StoreReplication implements AutoCloseable {
 
     /** The ids of clients whose flood may still be in a store, or in what it has counted. */
     public static Set<String> revokedLately(ClusterState state, Instant now) {
-        return new AwaitedPieces(state)
+        return new ReplicationWaitRules(state)
                 .revokedUntil().entrySet().stream()
                         .filter(until -> until.getValue() > now.minus(LATELY).getEpochSecond())
                         .map(until -> until.getKey().toString())
@@ -306,7 +306,7 @@ public final class StoreReplication implements AutoCloseable {
 
     /** A site is owed the whole backups that it keeps and that are waited for; those of a revoked client last. */
     static Function<PieceHeader, FrameShipper.Claim> claims(ClusterState state, Site at) {
-        AwaitedPieces awaited = new AwaitedPieces(state);
+        ReplicationWaitRules awaited = new ReplicationWaitRules(state);
         Set<ChunkId> expired =
                 state.expiries().stream()
                         .filter(expiry -> expiry.isAt(at))

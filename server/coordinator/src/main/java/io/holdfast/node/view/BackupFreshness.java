@@ -15,11 +15,11 @@ import io.holdfast.node.state.StateQueries;
 import io.holdfast.node.state.StateQueries.Client;
 import io.holdfast.node.view.HealthChecks.Fact;
 import io.holdfast.node.view.HealthChecks.Run;
-import io.holdfast.replication.state.AwaitedPieces;
 import io.holdfast.replication.state.ClusterState;
 import io.holdfast.replication.state.JobRecord;
 import io.holdfast.replication.state.JobState;
 import io.holdfast.replication.state.ReplicationStatus;
+import io.holdfast.replication.state.ReplicationWaitRules;
 import io.holdfast.standard.FormatException;
 import io.holdfast.standard.Site;
 import io.holdfast.standard.TimeSpan;
@@ -280,7 +280,7 @@ public final class BackupFreshness {
     /** The clients that were revoked, and of which no agent has joined since. */
     private static Set<UUID> revoked(ClusterState state) {
         Set<UUID> revoked = new HashSet<>();
-        new AwaitedPieces(state)
+        new ReplicationWaitRules(state)
                 .revokedUntil()
                 .forEach((id, second) -> {
                     Instant until = Instant.ofEpochSecond(second);

@@ -317,7 +317,7 @@ class RehearsalSandboxTest {
         RehearsalRun run = new RehearsalRun(new UUID(7, 7), "d1", CONFIG, 3, 1);
         try (RehearsalSandbox sandbox = open()) {
             run.play(sandbox, catalog);
-            String rows = RecoveryCheck.rows(copy, Site.DR, sandbox, run);
+            String rows = BareMetalRecoveryCheck.rows(copy, Site.DR, sandbox, run);
             assertThat(run.view(guard.max(), true).problems()).isEmpty();
             assertThat(rows).contains("1 of 1 rows", "backup " + row.piece() + " of client crit");
         }

@@ -9,9 +9,9 @@ import io.holdfast.node.rest.TestPki;
 import io.holdfast.node.state.TestCluster;
 import io.holdfast.replication.raft.RaftGroupSpec;
 import io.holdfast.replication.raft.RaftHost;
+import io.holdfast.replication.raft.RaftLogEligibility;
 import io.holdfast.replication.raft.RaftSettings;
 import io.holdfast.replication.raft.RefusedException;
-import io.holdfast.replication.raft.StorageAdmission;
 import io.holdfast.replication.raft.StorageIncarnation;
 import io.holdfast.replication.site.SiteAckSender;
 import io.holdfast.replication.state.ClusterState;
@@ -52,7 +52,7 @@ class SiteSwitchStepsTest {
     private ChannelCache channels;
     private PeerMonitor watch;
     private EpochGuard guard;
-    private StorageAdmission admission;
+    private RaftLogEligibility admission;
     private SiteSwitchSteps actions;
 
     @BeforeEach
@@ -89,7 +89,7 @@ class SiteSwitchStepsTest {
     }
 
     private SiteSwitchSteps actions() throws IOException {
-        admission = StorageAdmission.of(temp.resolve("raft"));
+        admission = RaftLogEligibility.of(temp.resolve("raft"));
         return new SiteSwitchSteps(
                 "d1",
                 Site.DR,
@@ -254,7 +254,7 @@ class SiteSwitchStepsTest {
         assertThat(restarted.newestTail().key()).as("it has one").isPresent();
         admission.admit();
         assertThat(restarted.readTails(SECOND, Set.of("d1")).members()).containsExactly("d1");
-        assertThat(StorageAdmission.of(temp.resolve("raft")).admitted()).isTrue();
+        assertThat(RaftLogEligibility.of(temp.resolve("raft")).admitted()).isTrue();
     }
 
     /** One that promised later is read besides; nobody is read twice, and a later promotion reads anew. */

@@ -2,7 +2,7 @@ package io.holdfast.node.state;
 
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import io.holdfast.node.init.DomainMoveFields;
+import io.holdfast.node.init.DedupDomainMoveFields;
 import io.holdfast.replication.state.StateCommand;
 import io.holdfast.standard.Resource;
 import java.util.Map;
@@ -23,7 +23,7 @@ class MixedVersionGuardTest {
         Resource client =
                 TestCluster.create().state().resource(TestCluster.CRIT).orElseThrow().resource();
         mixed.requireKnown(put(client));
-        StateCommand moved = put(client.withOptional(DomainMoveFields.MOVE, "AA=="));
+        StateCommand moved = put(client.withOptional(DedupDomainMoveFields.MOVE, "AA=="));
         // Without Raft: the command must not get so far.
         ClusterLog log =
                 new ClusterLog(

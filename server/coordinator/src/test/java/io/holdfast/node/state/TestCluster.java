@@ -8,7 +8,6 @@ import io.holdfast.chunk.ClientKeys;
 import io.holdfast.chunk.RecoveryKey;
 import io.holdfast.modeswitch.EpochChangeKind;
 import io.holdfast.node.jobs.JobPlanner;
-import io.holdfast.replication.state.ApplyResult;
 import io.holdfast.replication.state.ClusterState;
 import io.holdfast.replication.state.CommandEntry;
 import io.holdfast.replication.state.CommandReply;
@@ -17,6 +16,7 @@ import io.holdfast.replication.state.DivergenceReport;
 import io.holdfast.replication.state.JobRecord;
 import io.holdfast.replication.state.JobState;
 import io.holdfast.replication.state.JobTotals;
+import io.holdfast.replication.state.LogEntryResult;
 import io.holdfast.replication.state.LogTail;
 import io.holdfast.replication.state.ReferentialIntegrity;
 import io.holdfast.replication.state.StateCommand;
@@ -236,7 +236,7 @@ public final class TestCluster {
     private TestCluster apply(Epoch epoch, StateCommand command) {
         now += SECOND;
         CommandEntry entry = new CommandEntry(new UUID(0x09, now), epoch, now, command);
-        ApplyResult applied = state.apply(entry, ++index);
+        LogEntryResult applied = state.apply(entry, ++index);
         entries.add(new LogTail.LogEntry(1, index, entry.toBytes()));
         assertThat(applied.reply()).as("%s", command).isInstanceOf(CommandReply.Done.class);
         state = applied.state();

@@ -5,11 +5,11 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.holdfast.modeswitch.AckPolicy;
 import io.holdfast.node.state.StateQueries;
 import io.holdfast.node.state.TestCluster;
-import io.holdfast.replication.state.ApplyResult;
 import io.holdfast.replication.state.CommandEntry;
 import io.holdfast.replication.state.JobRecord;
 import io.holdfast.replication.state.JobState;
 import io.holdfast.replication.state.JobTotals;
+import io.holdfast.replication.state.LogEntryResult;
 import io.holdfast.replication.state.ReplicationStatus;
 import io.holdfast.replication.state.StateCommand;
 import io.holdfast.standard.GroupResource;
@@ -23,7 +23,7 @@ class ClusterEventLoggerTest {
 
     /** What a command would write into the log. */
     private List<String> lines(StateCommand command) {
-        ApplyResult applied =
+        LogEntryResult applied =
                 cluster.state()
                         .apply(
                                 new CommandEntry(

@@ -3,7 +3,7 @@ package io.holdfast.storage.service;
 import io.grpc.Status;
 import io.grpc.StatusRuntimeException;
 import io.holdfast.chunk.ChunkId;
-import io.holdfast.chunk.ClientFrameScope;
+import io.holdfast.chunk.ClientVisibleFrames;
 import io.holdfast.chunk.StoreException;
 import io.holdfast.transport.tls.PeerIdentity;
 import io.holdfast.transport.wire.RpcErrors;
@@ -16,11 +16,11 @@ import org.slf4j.LoggerFactory;
  * Wraps a store, and redacts its errors before an agent sees them. The original messages reveal folders, buckets, packs and
  * offsets, so they go only to the storage's log. The agent gets the kind of failure and the chunk id.
  */
-final class ErrorRedactor extends ClientFrameScope.ForwardingFrames {
+final class ErrorRedactor extends ClientVisibleFrames.ForwardingFrames {
     private static final Logger log = LoggerFactory.getLogger(StorageService.class);
     private static final String SEE = "; the log of the storage's node says more";
 
-    ErrorRedactor(ClientFrameScope.Frames lent) {
+    ErrorRedactor(ClientVisibleFrames.Frames lent) {
         super(lent);
     }
 

@@ -84,7 +84,7 @@ public final class GcService extends CollectorGrpc.CollectorImplBase implements 
 
     private final CollectableStore store;
     private final StoreVerifier verifier;
-    private final JobSessions sessions;
+    private final JobsWithOpenSessions sessions;
     private final Semaphore explaining = new Semaphore(1);
     private final RequestContextCheck check;
     private final Function<Epoch, Local> local;
@@ -125,7 +125,7 @@ public final class GcService extends CollectorGrpc.CollectorImplBase implements 
     public GcService(
             CollectableStore store,
             StoreVerifier verifier,
-            JobSessions sessions,
+            JobsWithOpenSessions sessions,
             EpochGuard guard,
             UUID cluster,
             Function<Epoch, Local> local,

@@ -2,7 +2,7 @@ package io.holdfast.storage.service;
 
 import io.holdfast.chunk.ChunkId;
 import io.holdfast.chunk.ChunkStore;
-import io.holdfast.chunk.ClientFrameScope;
+import io.holdfast.chunk.ClientVisibleFrames;
 import io.holdfast.chunk.Frame;
 import io.holdfast.chunk.FrameKind;
 import io.holdfast.chunk.FrameRepairer;
@@ -21,7 +21,7 @@ import org.jspecify.annotations.Nullable;
 
 /** A view of a store, restricted to what one session may access. Thread-safe. */
 interface SessionScopedStore {
-    /** Which of these pieces the session knows from now on; see {@link ClientFrameScope#add}. */
+    /** Which of these pieces the session knows from now on; see {@link ClientVisibleFrames#add}. */
     BitSet know(List<ChunkId> pieces) throws IOException;
 
     /** Which of these the session lacks. */
@@ -56,7 +56,7 @@ interface SessionScopedStore {
     /** Says what will be read next. */
     default void ahead(Collection<ChunkId> ids) throws IOException {}
 
-    private static boolean isShared(ClientFrameScope.Frames frames, ChunkId id) {
+    private static boolean isShared(ClientVisibleFrames.Frames frames, ChunkId id) {
         int number = frames.find(id);
         return number >= 0 && frames.kind(number) != FrameKind.DATA;
     }
@@ -164,23 +164,23 @@ interface SessionScopedStore {
         /** So many frames that a member lacks are fetched with one question. */
         private static final int AHEAD = 32;
 
-        private final ClientFrameScope.Frames frames;
+        private final ClientVisibleFrames.Frames frames;
         private final Optional<Lock> pool;
-        private volatile ClientFrameScope view;
+        private volatile ClientVisibleFrames view;
         private volatile @Nullable UUID ended;
         private final Predicate<PieceHeader> usable;
         private final boolean content;
         private List<ChunkId> named;
 
         private OfClient(
-                ClientFrameScope.Frames frames,
+                ClientVisibleFrames.Frames frames,
                 List<ChunkId> pieces,
                 List<ChunkId> named,
                 Predicate<PieceHeader> usable,
                 boolean content,
                 Optional<Lock> pool) {
             this.frames = new WhileOpen(frames);
-            this.view = new ClientFrameScope(this.frames, pieces, pool);
+            this.view = new ClientVisibleFrames(this.frames, pieces, pool);
             this.pool = pool;
             this.named = named;
             this.usable = usable;
@@ -188,8 +188,8 @@ interface SessionScopedStore {
         }
 
         /** Ends a walk with its session: nobody weighs what it would go on pinning. */
-        private final class WhileOpen extends ClientFrameScope.ForwardingFrames {
-            WhileOpen(ClientFrameScope.Frames lent) {
+        private final class WhileOpen extends ClientVisibleFrames.ForwardingFrames {
+            WhileOpen(ClientVisibleFrames.Frames lent) {
                 super(lent);
             }
 
@@ -213,8 +213,8 @@ interface SessionScopedStore {
             }
         }
 
-        private synchronized ClientFrameScope view() throws IOException {
-            ClientFrameScope now = view;
+        private synchronized ClientVisibleFrames view() throws IOException {
+            ClientVisibleFrames now = view;
             requireOpen();
             if (!named.isEmpty()) {
                 var _ = now.add(named, usable);
@@ -231,7 +231,7 @@ interface SessionScopedStore {
         @Override
         public void forget(UUID session) {
             ended = session;
-            view = new ClientFrameScope(frames, List.of(), pool);
+            view = new ClientVisibleFrames(frames, List.of(), pool);
         }
 
         @Override

@@ -92,7 +92,7 @@ import java.util.function.Supplier;
  *
  * Whose higher epoch is obeyed: {@link RequestContextCheck}. What each client may take: {@link ClientBudget}.
  */
-public final class StorageService implements BindableService, JobSessions, AutoCloseable {
+public final class StorageService implements BindableService, JobsWithOpenSessions, AutoCloseable {
     /** The roles to serve this to. */
     public static final Set<String> ROLES =
             Set.of(

@@ -2,7 +2,7 @@ package io.holdfast.storage.service;
 
 import io.holdfast.chunk.ChunkId;
 import io.holdfast.chunk.ChunkStore;
-import io.holdfast.chunk.ClientFrameScope;
+import io.holdfast.chunk.ClientVisibleFrames;
 import io.holdfast.chunk.LogPosition;
 import java.io.IOException;
 import java.util.BitSet;
@@ -63,8 +63,8 @@ final class FaultyStore implements ChunkStore {
     }
 
     @Override
-    public ClientFrameScope.Frames frames(UUID session) {
-        return new ClientFrameScope.ForwardingFrames(inner.frames(session)) {
+    public ClientVisibleFrames.Frames frames(UUID session) {
+        return new ClientVisibleFrames.ForwardingFrames(inner.frames(session)) {
             @Override
             public int append(byte[] frame, int offset, int length) throws IOException {
                 onAppend.strike();

@@ -3,8 +3,8 @@ package io.holdfast.node.console.actions;
 import io.holdfast.node.api.ApiException;
 import io.holdfast.node.api.ResourceView;
 import io.holdfast.node.api.StatusView;
+import io.holdfast.node.cli.CommandFormSpec;
 import io.holdfast.node.cli.CommandInvocation;
-import io.holdfast.node.cli.ConsoleCommand;
 import io.holdfast.node.cli.FormField;
 import io.holdfast.node.console.ConsoleRequest;
 import io.holdfast.node.resourcefile.ResourceKind;
@@ -26,7 +26,7 @@ import java.util.stream.Collectors;
  * @param unknown why choices or present values are missing; empty when they are not
  */
 public record CommandForm(
-        ConsoleCommand offer, List<Field> fields, String line, boolean choosing, String unknown) {
+        CommandFormSpec offer, List<Field> fields, String line, boolean choosing, String unknown) {
     /** Begins the name of a hidden field with what a resource had when the form was made. */
     public static final String WAS = "was.";
 
@@ -61,7 +61,7 @@ public record CommandForm(
      * @param resources of a type
      */
     static CommandForm of(
-            ConsoleCommand offer,
+            CommandFormSpec offer,
             Map<String, String> values,
             Function<String, List<String>> names,
             Function<String, List<ResourceView>> resources) {
@@ -107,7 +107,7 @@ public record CommandForm(
 
     /** The same with what the cluster has, as far as the visitor may see it. */
     public static CommandForm of(
-            ConsoleRequest visit, ConsoleCommand offer, Map<String, String> values) {
+            ConsoleRequest visit, CommandFormSpec offer, Map<String, String> values) {
         return of(
                 offer,
                 values,
@@ -147,7 +147,7 @@ public record CommandForm(
     }
 
     /** What a person has changed in a form that was sent: what somebody else has changed meanwhile is not set back. */
-    public static Map<String, String> changed(ConsoleCommand offer, UnaryOperator<String> sent) {
+    public static Map<String, String> changed(CommandFormSpec offer, UnaryOperator<String> sent) {
         Map<String, String> values = new HashMap<>();
         for (FormField input : offer.inputs()) {
             String value = sent.apply(input.key()).replace("\r\n", "\n");
@@ -161,7 +161,7 @@ public record CommandForm(
     }
 
     /** The command so far, with a word in capitals for what it still lacks. */
-    public static String line(ConsoleCommand offer, Map<String, String> values) {
+    public static String line(CommandFormSpec offer, Map<String, String> values) {
         Map<String, String> whole = new HashMap<>(values);
         new CommandInvocation(offer, values)
                 .missing()

@@ -1,8 +1,8 @@
 package io.holdfast.node.console.actions;
 
 import io.holdfast.node.api.ApiException;
+import io.holdfast.node.cli.CommandFormSpec;
 import io.holdfast.node.cli.CommandInvocation;
-import io.holdfast.node.cli.ConsoleCommand;
 import io.holdfast.node.cli.FormField;
 import io.holdfast.node.console.CommandRun;
 import io.holdfast.node.console.CommandRunner;
@@ -23,7 +23,7 @@ import org.jspecify.annotations.Nullable;
  * @param error why it was not started
  */
 public record CommandPage(
-        ConsoleCommand offer,
+        CommandFormSpec offer,
         @Nullable CommandForm form,
         @Nullable CommandRunView outcome,
         @Nullable ApiException error,
@@ -53,7 +53,7 @@ public record CommandPage(
     }
 
     static HttpResponse<?> show(ConsoleRequest visit, String path, CommandRunner commands) {
-        ConsoleCommand offer = offer(visit, path);
+        CommandFormSpec offer = offer(visit, path);
         if (!visit.field("preview").isEmpty()) {
             return visit.page("actions/line", CommandForm.line(offer, sent(visit, offer)));
         }
@@ -81,7 +81,7 @@ public record CommandPage(
         return visit.page("actions/do", new CommandPage(offer, again, outcome, null, back(visit)));
     }
 
-    private static Map<String, String> sent(ConsoleRequest visit, ConsoleCommand offer) {
+    private static Map<String, String> sent(ConsoleRequest visit, CommandFormSpec offer) {
         return CommandForm.changed(
                 offer,
                 key ->
@@ -91,7 +91,7 @@ public record CommandPage(
     }
 
     static HttpResponse<?> submit(ConsoleRequest visit, String path, CommandRunner commands) {
-        ConsoleCommand offer = offer(visit, path);
+        CommandFormSpec offer = offer(visit, path);
         if (!visit.field("run").isEmpty()) {
             CommandRun run = run(visit, offer, commands);
             run.stop();
@@ -135,22 +135,22 @@ public record CommandPage(
         return essence;
     }
 
-    private static ConsoleCommand offer(ConsoleRequest visit, String path) {
+    private static CommandFormSpec offer(ConsoleRequest visit, String path) {
         String words = path.replace('/', ' ');
-        ConsoleCommand offer =
-                ConsoleCommand.find(words)
+        CommandFormSpec offer =
+                CommandFormSpec.find(words)
                         .orElseThrow(() ->
                                 new ApiException(
                                         ApiException.Kind.NOT_FOUND,
                                         "The console has no command " + words + ".",
-                                        ConsoleCommand.excluded()
+                                        CommandFormSpec.excluded()
                                                 .getOrDefault(words, "See All commands.")));
         CommandRunner.require(visit, offer);
         return offer;
     }
 
     private static CommandRun run(
-            ConsoleRequest visit, ConsoleCommand offer, CommandRunner commands) {
+            ConsoleRequest visit, CommandFormSpec offer, CommandRunner commands) {
         return commands.named(visit)
                 .filter(run -> run.offer().equals(offer))
                 .orElseThrow(() ->

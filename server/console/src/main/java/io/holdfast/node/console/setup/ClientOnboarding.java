@@ -5,8 +5,8 @@ import io.holdfast.node.api.JobView;
 import io.holdfast.node.api.Moment;
 import io.holdfast.node.api.Requests;
 import io.holdfast.node.api.ResourceView;
+import io.holdfast.node.cli.CommandFormSpec;
 import io.holdfast.node.cli.CommandInvocation;
-import io.holdfast.node.cli.ConsoleCommand;
 import io.holdfast.node.console.CommandRun;
 import io.holdfast.node.console.CommandRunner;
 import io.holdfast.node.console.ConsoleRequest;
@@ -178,7 +178,7 @@ public record ClientOnboarding(
     }
 
     static HttpResponse<?> add(ConsoleRequest visit, CommandRunner commands) {
-        ConsoleCommand command = offer(visit);
+        CommandFormSpec command = offer(visit);
         CommandInvocation invocation =
                 new CommandInvocation(command, CommandForm.changed(command, visit::field));
         try {
@@ -205,8 +205,8 @@ public record ClientOnboarding(
                         : run.address(back));
     }
 
-    private static ConsoleCommand offer(ConsoleRequest visit) {
-        ConsoleCommand command = ConsoleCommand.find("client add").orElseThrow();
+    private static CommandFormSpec offer(ConsoleRequest visit) {
+        CommandFormSpec command = CommandFormSpec.find("client add").orElseThrow();
         CommandRunner.require(visit, command);
         return command;
     }

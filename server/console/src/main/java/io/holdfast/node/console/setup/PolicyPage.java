@@ -6,7 +6,7 @@ import io.holdfast.node.api.ForecastView;
 import io.holdfast.node.api.Level;
 import io.holdfast.node.api.NodeApi;
 import io.holdfast.node.api.Requests;
-import io.holdfast.node.cli.ConsoleCommand;
+import io.holdfast.node.cli.CommandFormSpec;
 import io.holdfast.node.console.CommandRun;
 import io.holdfast.node.console.CommandRunner;
 import io.holdfast.node.console.ConsoleRequest;
@@ -44,7 +44,7 @@ public record PolicyPage(
                     "See Policies.");
         }
         Map<String, String> changes =
-                CommandForm.changed(ConsoleCommand.find("policy set").orElseThrow(), visit::field);
+                CommandForm.changed(CommandFormSpec.find("policy set").orElseThrow(), visit::field);
         changes.keySet().retainAll(PolicyDraft.KEYS);
         return new PolicyPage(
                 all,
@@ -65,7 +65,7 @@ public record PolicyPage(
     }
 
     private static ForecastView forecast(ConsoleRequest visit, Requests.Changes changes) {
-        CommandRunner.require(visit, ConsoleCommand.find("policy set").orElseThrow());
+        CommandRunner.require(visit, CommandFormSpec.find("policy set").orElseThrow());
         return visit.api().forecast(changes);
     }
 
@@ -81,7 +81,7 @@ public record PolicyPage(
     static HttpResponse<?> save(ConsoleRequest visit, CommandRunner commands) {
         boolean trying = !visit.field("try").isEmpty();
         if (!trying) {
-            CommandRunner.require(visit, ConsoleCommand.find("policy set").orElseThrow());
+            CommandRunner.require(visit, CommandFormSpec.find("policy set").orElseThrow());
         }
         PolicyPage page = of(visit);
         PolicyDraft draft = page.draft();

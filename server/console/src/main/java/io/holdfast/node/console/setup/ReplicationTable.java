@@ -3,7 +3,7 @@ package io.holdfast.node.console.setup;
 import io.holdfast.modeswitch.AddressMap;
 import io.holdfast.modeswitch.AddressResolution;
 import io.holdfast.modeswitch.AddressResolver;
-import io.holdfast.modeswitch.EndpointPlacement;
+import io.holdfast.modeswitch.EndpointSiteMap;
 import io.holdfast.node.api.ResourceView;
 import io.holdfast.node.api.StatusView;
 import io.holdfast.node.console.ParsedClientCache;
@@ -95,8 +95,7 @@ public record ReplicationTable(
         for (Use use : uses(all, clients)) {
             String type = use.user().split(" ", 2)[0];
             examples.putIfAbsent("a " + type, use.identifier().toString());
-            switch (AddressResolver.resolve(
-                    use.identifier(), EndpointPlacement.at(Site.DR), table)) {
+            switch (AddressResolver.resolve(use.identifier(), EndpointSiteMap.at(Site.DR), table)) {
                 case AddressResolution.Resolved(var _, var rewrites) ->
                         rewrites.stream()
                                 .map(AddressResolution.Rewrite::rule)
@@ -205,7 +204,7 @@ public record ReplicationTable(
                 typed.isBlank() ? examples.values().stream().findFirst().orElse("") : typed.strip();
         try {
             return switch (AddressResolver.resolve(
-                    Identifier.parse(text), EndpointPlacement.at(Site.DR), table)) {
+                    Identifier.parse(text), EndpointSiteMap.at(Site.DR), table)) {
                 case AddressResolution.Resolved(var physical, var rewrites) ->
                         new Tried(text, parts(physical.toString(), rewrites), says(rewrites));
                 case AddressResolution.Refused(var address, var _) ->

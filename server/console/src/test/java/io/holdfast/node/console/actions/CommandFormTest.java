@@ -5,7 +5,7 @@ import static org.assertj.core.api.Assertions.tuple;
 
 import io.holdfast.node.api.ApiException;
 import io.holdfast.node.api.ResourceView;
-import io.holdfast.node.cli.ConsoleCommand;
+import io.holdfast.node.cli.CommandFormSpec;
 import io.holdfast.node.resourcefile.ResourceKind;
 import io.holdfast.standard.Rights;
 import java.util.HashMap;
@@ -16,7 +16,7 @@ import java.util.UUID;
 import org.junit.jupiter.api.Test;
 
 class CommandFormTest {
-    private static final ConsoleCommand SET = ConsoleCommand.find("client set").orElseThrow();
+    private static final CommandFormSpec SET = CommandFormSpec.find("client set").orElseThrow();
     private static final ResourceView DB1 =
             ResourceView.of(
                     ResourceKind.CLIENT.resource(
@@ -39,7 +39,7 @@ class CommandFormTest {
                             Optional.empty()),
                     1);
 
-    private static CommandForm form(ConsoleCommand command, Map<String, String> values) {
+    private static CommandForm form(CommandFormSpec command, Map<String, String> values) {
         return CommandForm.of(
                 command,
                 values,
@@ -71,7 +71,7 @@ class CommandFormTest {
                 .doesNotContain("run-before");
         CommandForm site =
                 form(
-                        ConsoleCommand.find("site add").orElseThrow(),
+                        CommandFormSpec.find("site add").orElseThrow(),
                         Map.of("passphrase-file", "correct horse"));
         assertThat(site.toString()).doesNotContain("horse");
         assertThat(site.previewed()).contains("host").doesNotContain("passphrase");

@@ -6,7 +6,7 @@ import io.holdfast.node.api.Apis;
 import io.holdfast.node.api.Caller;
 import io.holdfast.node.api.Moment;
 import io.holdfast.node.api.StandingView;
-import io.holdfast.node.cli.ConsoleCommand;
+import io.holdfast.node.cli.CommandFormSpec;
 import io.holdfast.node.cli.HostedNode;
 import io.holdfast.node.client.RestClient;
 import io.holdfast.node.console.ChangeNotifier;
@@ -148,7 +148,7 @@ class CommandPagesTest {
     @Test
     void everyFormOpensAndAViewerGetsThoseAloneThatRead() throws Exception {
         String listed = get("viewer", "/do").body();
-        for (ConsoleCommand command : ConsoleCommand.all()) {
+        for (CommandFormSpec command : CommandFormSpec.all()) {
             String path = CommandRunner.path(command);
             assertThat(get(ADMIN, path + "?0=%22%3E%3Cimg%3E").body())
                     .as(path)

@@ -1,0 +1,77 @@
+package io.holdfast.chaos.cluster;
+
+import io.holdfast.chaos.fault.DiskFull;
+import io.holdfast.chaos.fault.FaultUnavailable;
+import java.io.IOException;
+import java.nio.file.FileVisitResult;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.nio.file.SimpleFileVisitor;
+import java.nio.file.attribute.BasicFileAttributes;
+import java.util.List;
+import org.jspecify.annotations.Nullable;
+
+/** The data folder of a test machine, with fault injection. Thread-safe. */
+final class FaultInjectingDisk implements AutoCloseable {
+    private final Path folder;
+    private volatile @Nullable DiskFull small;
+
+    FaultInjectingDisk(Path folder) {
+        this.folder = folder;
+    }
+
+    /** Puts it on a file system of this size, with what lies there now. */
+    synchronized void limit(long bytes) throws IOException, FaultUnavailable {
+        Path before = folder.resolveSibling(folder.getFileName() + ".before");
+        Files.createDirectories(folder);
+        Files.move(folder, before);
+        small = DiskFull.mount(folder, bytes);
+        List<String> copy = List.of("cp", "-a", before + "/.", folder.toString());
+        try {
+            if (new ProcessBuilder(copy).inheritIO().start().waitFor() != 0) {
+                throw new IOException("cannot copy " + before + " to " + folder);
+            }
+        } catch (InterruptedException e) {
+            Thread.currentThread().interrupt();
+            throw new java.io.InterruptedIOException("copying " + before);
+        }
+    }
+
+    /** The file system that {@link #limit} has made. */
+    DiskFull limited() {
+        if (small == null) {
+            throw new IllegalStateException("the disk " + folder + " has no limit");
+        }
+        return small;
+    }
+
+    /** Deletes everything in it. */
+    synchronized void wipe() throws IOException {
+        Files.walkFileTree(
+                folder,
+                new SimpleFileVisitor<>() {
+                    @Override
+                    public FileVisitResult visitFile(Path file, BasicFileAttributes attributes)
+                            throws IOException {
+                        Files.deleteIfExists(file);
+                        return FileVisitResult.CONTINUE;
+                    }
+
+                    @Override
+                    public FileVisitResult postVisitDirectory(Path below, @Nullable IOException e)
+                            throws IOException {
+                        if (!below.equals(folder)) {
+                            Files.deleteIfExists(below);
+                        }
+                        return FileVisitResult.CONTINUE;
+                    }
+                });
+    }
+
+    @Override
+    public void close() throws IOException {
+        if (small != null) {
+            small.close();
+        }
+    }
+}

@@ -1,0 +1,177 @@
+package io.holdfast.node.cli;
+
+import io.holdfast.node.api.ApiException;
+import io.holdfast.node.init.OperatorContext;
+import io.holdfast.node.init.OperatorFolder;
+import java.io.IOException;
+import java.io.PrintWriter;
+import java.nio.charset.StandardCharsets;
+import java.nio.file.FileSystem;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.stream.Collectors;
+import picocli.CommandLine;
+import picocli.CommandLine.Model.OptionSpec;
+import picocli.CommandLine.ParseResult;
+
+/**
+ * Runs one command inside a server for a user, isolated from that server's own resources.
+ *
+ * <table>
+ * <caption>What a command can reach</caption>
+ * <tr><td>files</td><td>every path is in a file system in memory, with a copy of the person's folder and what was pasted</td></tr>
+ * <tr><td>arguments</td><td>no {@code @FILE}, no variable; it runs only if exactly the intended options were parsed</td></tr>
+ * <tr><td>terminal</td><td>knows the typed confirmation, and nothing else</td></tr>
+ * <tr><td>cluster</td><td>by REST with the person's certificate, as from any other machine; answers are bounded</td></tr>
+ * </table>
+ */
+public final class InServerCommandRunner implements AutoCloseable {
+    /** The longest answer of a node that is read: the heap is a server's. */
+    static final int ANSWER_BYTES = 16 << 20;
+
+    private static final int SCRATCH_BYTES = 8 << 20;
+    private static final Set<String> OWN_OPTIONS = Set.of("context", "json", "invite", "check");
+    private static final ScopedValue<Answers> TERMINAL = ScopedValue.newInstance();
+
+    private final CommandInvocation invocation;
+    private final String typed;
+    private final FileSystem scratch = OperatorFolder.inMemory(SCRATCH_BYTES);
+    private final Path context;
+    private final String cluster;
+    private boolean unconfirmed;
+    private boolean waiting;
+
+    /**
+     * Prepares it. The person's folder is not needed afterwards.
+     *
+     * @param contextFile {@code context.json} of the person, in any file system
+     * @param typed what the person has typed to confirm; empty for nothing
+     */
+    public InServerCommandRunner(CommandInvocation invocation, Path contextFile, String typed)
+            throws IOException {
+        this.invocation = invocation;
+        this.typed = typed;
+        OperatorContext person = OperatorContext.read(contextFile);
+        this.cluster = person.name();
+        this.context = OperatorFolder.copy(person, scratch.getPath("/operator"));
+        for (Map.Entry<String, String> file : invocation.files().entrySet()) {
+            Files.write(
+                    scratch.getPath(file.getKey()),
+                    file.getValue().getBytes(StandardCharsets.UTF_8));
+        }
+    }
+
+    /** Whether this thread runs such a command. */
+    static boolean isCurrent() {
+        return TERMINAL.isBound();
+    }
+
+    /** The terminal of the command that this thread runs. */
+    static Terminal terminal() {
+        return TERMINAL.get();
+    }
+
+    /** Notes that the command of this thread, if it is such a one, leaves a request that waits. */
+    static void leavesWaiting() {
+        if (isCurrent()) {
+            TERMINAL.get().leavesWaiting();
+        }
+    }
+
+    /**
+     * Runs it in this thread, until it ends or that is interrupted.
+     *
+     * @param err gets progress as a terminal does: a carriage return begins the line anew
+     * @return one of {@link ExitCode}
+     */
+    public int run(PrintWriter out, PrintWriter err, boolean json) {
+        List<String> more = new ArrayList<>();
+        if (invocation.offer().has("--context")) {
+            more.add("--context=" + context);
+        }
+        if (json) {
+            more.add("--json");
+        }
+        String[] args = invocation.arguments(more, false).toArray(String[]::new);
+        CommandLine line = HoldfastCommand.line(Terminal::find, args[0]);
+        line.setExpandAtFiles(false).setInterpolateVariables(false).setTrimQuotes(false);
+        line.registerConverter(Path.class, name -> scratch.getPath(name));
+        line.setExecutionStrategy(parsed -> {
+            requireIntended(parsed);
+            try {
+                return new CommandLine.RunLast().execute(parsed);
+            } catch (CommandLine.ExecutionException e) {
+                waiting = e.getCause() instanceof ApiException refusal && refusal.isWaiting();
+                throw e;
+            }
+        });
+        return ScopedValue.where(TERMINAL, new Answers())
+                .call(() -> HoldfastCommand.run(line, out, err, args));
+    }
+
+    /** Where an option's value may be left out, the parser can take that value for the next option. */
+    private void requireIntended(ParseResult root) {
+        ParseResult parsed = root;
+        while (parsed.hasSubcommand()) {
+            parsed = parsed.subcommand();
+        }
+        Set<String> found =
+                parsed.matchedArgs().stream()
+                        .map(FormFieldFactory::key)
+                        .filter(key -> !OWN_OPTIONS.contains(key))
+                        .collect(Collectors.toSet());
+        OptionSpec named = parsed.matchedOption("--context");
+        if (!found.equals(invocation.keys())
+                || (named != null && !context.equals(named.getValue()))
+                || !parsed.commandSpec()
+                        .qualifiedName()
+                        .equals("holdfast " + invocation.offer().words())) {
+            throw new CommandLine.ParameterException(
+                    parsed.commandSpec().commandLine(),
+                    "A value is not valid for its field; nothing was done.");
+        }
+    }
+
+    /** Whether it has stopped where it asks for the cluster's name, because that was not typed. */
+    public boolean isUnconfirmed() {
+        return unconfirmed;
+    }
+
+    /** Whether it has left a request that waits for a second person. */
+    public boolean isWaiting() {
+        return waiting;
+    }
+
+    /** Drops its files. */
+    @Override
+    public void close() throws IOException {
+        scratch.close();
+    }
+
+    private final class Answers implements Terminal {
+        void leavesWaiting() {
+            waiting = true;
+        }
+
+        @Override
+        public String readLine(String prompt) {
+            if (!typed.strip().equalsIgnoreCase(cluster)) {
+                unconfirmed = true;
+                throw new CliException(ExitCode.FAILED, "Nothing was done yet.", "");
+            }
+            return cluster;
+        }
+
+        @Override
+        public char[] readPassword(String prompt) {
+            throw new CliException(
+                    ExitCode.USAGE,
+                    prompt.strip() + " it is needed for this.",
+                    "Fill in its field, and try again.");
+        }
+    }
+}

@@ -1,0 +1,71 @@
+package io.holdfast.node.cli;
+
+import io.holdfast.chunk.WrongPassphrase;
+import io.holdfast.common.FileAccessCheck;
+import io.holdfast.node.init.ClusterFolderLayout;
+import io.holdfast.node.init.EscrowedFiles;
+import io.holdfast.transport.auth.CertificateAuthority;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.security.SecureRandom;
+import java.time.InstantSource;
+import java.util.Arrays;
+import org.jspecify.annotations.Nullable;
+import picocli.CommandLine.Option;
+
+/** The options of commands that need the encrypted CA for member certificates. */
+final class MemberCaOptions {
+    @Option(
+            names = "--cluster-dir",
+            paramLabel = "DIR",
+            description = "The folder with the issuer in ca. Default: from the context.")
+    private @Nullable Path clusterDir;
+
+    @Option(
+            names = "--passphrase-file",
+            paramLabel = "FILE",
+            description = "First line: the passphrase that opens the issuer. Default: ask.")
+    private @Nullable Path passphraseFile;
+
+    /** The folder that was named, or the context's. */
+    Path clusterDir(Path ofContext) {
+        return clusterDir == null ? ofContext : clusterDir;
+    }
+
+    /** The issuer as it lies there, to be passed on. */
+    EscrowedFiles sealed(Path ofContext) throws IOException {
+        return EscrowedFiles.issuer(clusterDir(ofContext));
+    }
+
+    /** Asks for the passphrase and opens the issuer. */
+    CertificateAuthority open(Path ofContext) throws IOException {
+        Path folder = ClusterFolderLayout.members(clusterDir(ofContext));
+        FileAccessCheck.requireReadable(folder);
+        if (!Files.isDirectory(folder)) {
+            throw new CliException(
+                    ExitCode.FAILED,
+                    "There is no issuing CA in " + folder + ".",
+                    "Name the folder that init or operator add made with --cluster-dir.");
+        }
+        char[] passphrase = PassphraseReader.read(passphraseFile, false);
+        try {
+            return open(folder, passphrase);
+        } finally {
+            Arrays.fill(passphrase, '\0');
+        }
+    }
+
+    /** Opens the issuer in its own folder. The caller wipes the passphrase. */
+    static CertificateAuthority open(Path folder, char[] passphrase) throws IOException {
+        try {
+            return CertificateAuthority.open(
+                    folder, passphrase, InstantSource.system(), new SecureRandom());
+        } catch (WrongPassphrase e) {
+            throw new CliException(
+                    ExitCode.FAILED,
+                    "The passphrase does not open the issuer in " + folder + "; nothing was done.",
+                    "Use the passphrase that init was given.");
+        }
+    }
+}

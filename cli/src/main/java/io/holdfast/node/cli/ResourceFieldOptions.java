@@ -1,0 +1,92 @@
+package io.holdfast.node.cli;
+
+import io.holdfast.node.resourcefile.ResourceField;
+import io.holdfast.node.resourcefile.ResourceKind;
+import io.holdfast.standard.BooleanParser;
+import java.util.Arrays;
+import java.util.LinkedHashMap;
+import java.util.Map;
+import java.util.Set;
+import java.util.Stack;
+import picocli.CommandLine.IParameterPreprocessor;
+import picocli.CommandLine.Model.ArgSpec;
+import picocli.CommandLine.Model.CommandSpec;
+import picocli.CommandLine.Model.OptionSpec;
+import picocli.CommandLine.ParseResult;
+
+/** The fields of a resource as options of a command: {@code --dr-address} for {@code drAddress}. */
+final class ResourceFieldOptions {
+    private ResourceFieldOptions() {}
+
+    /** Takes the next word for the option's only where it is one: it may also be a name. */
+    private static final class BooleanArgument implements IParameterPreprocessor {
+        @Override
+        public boolean preprocess(
+                Stack<String> args, CommandSpec command, ArgSpec option, Map<String, Object> info) {
+            boolean attached = "=".equals(info.get("separator"));
+            if (!attached && (args.isEmpty() || !isValue(args.peek(), command))) {
+                args.push("true");
+            }
+            return false;
+        }
+
+        /** Until the command has its name, a word such as {@code x} or {@code no} is that name. */
+        private static boolean isValue(String word, CommandSpec command) {
+            boolean named =
+                    command.positionalParameters().stream()
+                            .noneMatch(p -> p.originalStringValues().isEmpty());
+            return word.matches("true|false|")
+                    || (named && BooleanParser.tryParse(word).isPresent());
+        }
+    }
+
+    /**
+     * Gives a command an option for each field.
+     *
+     * @param isNew whether it makes the resource: then what a resource must have is required
+     * @param left keys of fields that the command does without, or has a default for
+     */
+    static void add(CommandSpec command, ResourceKind kind, boolean isNew, Set<String> left) {
+        for (ResourceField field : kind.fields()) {
+
+            OptionSpec.Builder option =
+                    OptionSpec.builder(field.option())
+                            .type(field.isList() ? String[].class : String.class)
+                            .paramLabel(field.label().replace("...", ""))
+                            .required(isNew && field.required() && !left.contains(field.key()))
+                            .description(field.description());
+            command.addOption(
+                    field.isTruth()
+                            ? option.arity("0..1").preprocessor(new BooleanArgument()).build()
+                            : option.build());
+        }
+    }
+
+    /** What was given of the fields; an empty value takes one away. */
+    static Map<String, String> given(CommandSpec command, ResourceKind kind) {
+        ParseResult parsed = command.commandLine().getParseResult();
+        Map<String, String> given = new LinkedHashMap<>();
+        for (ResourceField field : kind.fields()) {
+            if (parsed.hasMatchedOption(field.option())) {
+                given.put(
+                        field.key(),
+                        field.isList()
+                                ? lines(field, parsed)
+                                : parsed.matchedOptionValue(field.option(), ""));
+            }
+        }
+        return given;
+    }
+
+    private static String lines(ResourceField field, ParseResult parsed) {
+        String[] values = parsed.matchedOptionValue(field.option(), new String[0]);
+        if (values.length > 1 && Arrays.stream(values).anyMatch(String::isBlank)) {
+            throw new CliException(
+                    ExitCode.USAGE,
+                    "One " + field.option() + " is empty, and others are not.",
+                    "An empty value clears the list and cannot be combined"
+                            + " with others. Is a variable in your script unset?");
+        }
+        return String.join("\n", values);
+    }
+}

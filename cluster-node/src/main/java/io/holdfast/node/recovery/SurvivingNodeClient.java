@@ -1,0 +1,131 @@
+package io.holdfast.node.recovery;
+
+import io.holdfast.catalog.CatalogClient;
+import io.holdfast.catalog.CatalogStatus;
+import io.holdfast.node.api.ApiException;
+import io.holdfast.node.init.UnlockedMbr;
+import io.holdfast.replication.site.NodeDescription;
+import io.holdfast.replication.site.SiteClient;
+import io.holdfast.replication.state.LogTail;
+import io.holdfast.standard.Endpoint;
+import io.holdfast.standard.Epoch;
+import io.holdfast.standard.NodeAddress;
+import io.holdfast.transport.tls.ChannelCache;
+import io.holdfast.transport.tls.PeerIdentity;
+import io.holdfast.transport.wire.RemoteException;
+import io.holdfast.transport.wire.WireCodec;
+import java.io.IOException;
+import java.net.InetSocketAddress;
+import java.net.Socket;
+import java.time.Duration;
+import java.time.InstantSource;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Optional;
+
+/** Read-only queries to a cluster's surviving nodes, using an in-memory certificate issued from the MBR's keys. Not thread-safe. */
+final class SurvivingNodeClient implements AutoCloseable {
+    private static final Duration ANSWER = Duration.ofSeconds(20);
+    private static final int CONNECT_MILLIS = 5_000;
+
+    /** After what a recovery before has revoked, and as early as that allows: clocks disagree. */
+    private static final Duration EARLY = Duration.ofMinutes(2);
+
+    private final UnlockedMbr keys;
+    private final String as;
+    private final InstantSource clock;
+    private final Map<String, NodeAddress> asked = new HashMap<>();
+    private ChannelCache channels;
+
+    /** @param as the node in whose name it asks */
+    SurvivingNodeClient(UnlockedMbr keys, String as, InstantSource clock) throws IOException {
+        this.keys = keys;
+        this.as = as;
+        this.clock = clock;
+        this.channels =
+                new ChannelCache(
+                        keys.identity(PeerIdentity.NODE, as, clock.instant().minus(EARLY)));
+    }
+
+    /** Whether something listens where a node would. */
+    static boolean listens(NodeAddress node) {
+        try (Socket socket = new Socket()) {
+            socket.connect(new InetSocketAddress(node.host(), node.sitePort()), CONNECT_MILLIS);
+            return true;
+        } catch (IOException e) {
+            return false;
+        }
+    }
+
+    /**
+     * What those of these nodes say that run.
+     *
+     * @throws ApiException when one takes connections and does not answer: it must not be taken for lost
+     */
+    List<NodeDescription> ask(List<NodeAddress> nodes) throws IOException {
+        List<NodeDescription> answers = new ArrayList<>();
+        for (NodeAddress node : nodes) {
+            if (listens(node)) {
+                asked.put(node.id(), node);
+                answers.add(describe(node));
+            }
+        }
+        return answers;
+    }
+
+    private NodeDescription describe(NodeAddress node) throws IOException {
+        try {
+            return client(node).describe(Optional.empty());
+        } catch (RemoteException e) {
+            // The lost node may have been revoked just now.
+            channels.close();
+            channels = new ChannelCache(keys.identity(PeerIdentity.NODE, as, clock.instant()));
+        }
+        try {
+            return client(node).describe(Optional.empty());
+        } catch (RemoteException e) {
+            throw new ApiException(
+                    ApiException.Kind.UNAVAILABLE,
+                    "Something listens at "
+                            + node.site()
+                            + ", and does not answer as node "
+                            + node.id()
+                            + ": "
+                            + e.getMessage(),
+                    "Compare the clocks of both machines, see the log there, and repeat it.");
+        }
+    }
+
+    /** Where a node is that has answered. */
+    NodeAddress address(NodeDescription node) {
+        return Objects.requireNonNull(asked.get(node.node()));
+    }
+
+    /** All that a node has of the cluster state. Asked in the epoch that it has promised, so that none rises. */
+    LogTail record(NodeDescription node) throws RemoteException {
+        Epoch promise = node.promise().orElseThrow();
+        return node.lineage().isPresent()
+                ? client(address(node)).readTail(node.lineage().get(), promise)
+                : client(address(node)).readNewestTail(promise);
+    }
+
+    /** How a catalog of a node that has answered stands. */
+    CatalogStatus catalog(NodeDescription node, Endpoint at) throws RemoteException {
+        return new CatalogClient(
+                        channels.channel(at, PeerIdentity.NODE, node.node()),
+                        () -> WireCodec.context(keys.mbr().cluster(), node.promise().orElseThrow()))
+                .status();
+    }
+
+    private SiteClient client(NodeAddress node) {
+        return new SiteClient(channels.channel(node.site(), PeerIdentity.NODE, node.id()), ANSWER);
+    }
+
+    @Override
+    public void close() {
+        channels.close();
+    }
+}

@@ -1,0 +1,158 @@
+package io.holdfast.chunk;
+
+import io.holdfast.chunk.ChunkStore.TailEntry;
+import io.holdfast.chunk.ChunkStore.Usage;
+import java.io.IOException;
+import java.util.BitSet;
+import java.util.List;
+import java.util.UUID;
+
+/**
+ * A read-only view of a running store at one moment, for rehearsals. Tailing excludes later frames; reads by id return any stored
+ * frame, since ids are content hashes. Appends and commits are refused. Thread-safe.
+ *
+ * <p>{@link #pin} protects frames from garbage collection until this view is closed. Pins are in memory and end with the process,
+ * as a rehearsal does.
+ */
+public final class ReadOnlyStoreView implements ChunkStore {
+    private final ChunkStore store;
+    private final UUID session = UUID.randomUUID();
+    private final LogPosition end;
+
+    /** The present moment of a store, which stays the caller's. */
+    public ReadOnlyStoreView(ChunkStore store) {
+        this.store = store;
+        this.end = store.durableEnd();
+    }
+
+    /**
+     * Keeps these frames until this view is closed.
+     *
+     * @return which of them are not there; bit i stands for {@code ids.get(i)}
+     */
+    public BitSet pin(List<ChunkId> ids) throws IOException {
+        return store.missing(session, ids);
+    }
+
+    @Override
+    public UUID incarnation() {
+        return store.incarnation();
+    }
+
+    @Override
+    public BitSet missing(UUID other, List<ChunkId> ids) throws IOException {
+        return pin(ids);
+    }
+
+    @Override
+    public boolean append(UUID other, byte[] frame, int offset, int length) throws IOException {
+        throw readOnly();
+    }
+
+    @Override
+    public ClientVisibleFrames.Frames frames(UUID other) {
+        ClientVisibleFrames.Frames lent = store.frames(session);
+        return new ClientVisibleFrames.ForwardingFrames(lent) {
+            @Override
+            public int append(byte[] frame, int offset, int length) throws IOException {
+                throw readOnly();
+            }
+
+            // All sessions of this view have their pins together.
+            @Override
+            public long pinBytes() {
+                return 0;
+            }
+
+            @Override
+            public void appendPiece(byte[] frame) throws IOException {
+                throw readOnly();
+            }
+
+            @Override
+            public byte[] read(ChunkId id) throws IOException {
+                try {
+                    return lent.read(id);
+                } catch (StoreException.Missing e) {
+                    return fromOthers(id, e);
+                }
+            }
+        };
+    }
+
+    @Override
+    public LogPosition sync() throws IOException {
+        throw readOnly();
+    }
+
+    @Override
+    public List<ChunkId> commitPiece(UUID other, byte[] pieceFrame) throws IOException {
+        throw readOnly();
+    }
+
+    private static StoreException readOnly() {
+        return new StoreException.ReadOnly(
+                "Refused to write into the store: a rehearsal sees it read-only");
+    }
+
+    /** Harmless: what a session of the view pinned goes with the view. */
+    @Override
+    public void release(UUID other) {}
+
+    /** In a pool, also what only the other members have. Never what only the other site has. */
+    @Override
+    public byte[] read(ChunkId id) throws IOException {
+        try {
+            return store.read(id);
+        } catch (StoreException.Missing e) {
+            return fromOthers(id, e);
+        }
+    }
+
+    private byte[] fromOthers(ChunkId id, StoreException.Missing here) throws IOException {
+        return store.pooling().fromOthers(id).orElseThrow(() -> here);
+    }
+
+    @Override
+    public PoolMembership pooling() {
+        return store.pooling();
+    }
+
+    @Override
+    public boolean holds(ChunkId id) throws IOException {
+        return store.holds(id);
+    }
+
+    @Override
+    public boolean holdsPiece(ChunkId id) throws IOException {
+        return store.holdsPiece(id);
+    }
+
+    @Override
+    public LogPosition durableEnd() {
+        return end;
+    }
+
+    @Override
+    public List<TailEntry> tail(LogPosition from, int maxFrames) throws IOException {
+        return store.tail(from, maxFrames).stream()
+                .takeWhile(t -> t.after().compareTo(end) <= 0)
+                .toList();
+    }
+
+    @Override
+    public List<TailEntry> pieces() throws IOException {
+        return store.pieces().stream().takeWhile(t -> t.after().compareTo(end) <= 0).toList();
+    }
+
+    @Override
+    public Usage usage() {
+        return store.usage();
+    }
+
+    /** Ends the pins; the store stays open. */
+    @Override
+    public void close() {
+        store.release(session);
+    }
+}

@@ -1,0 +1,387 @@
+package io.holdfast.chunk.folder;
+
+import io.holdfast.chunk.StoreException;
+import io.holdfast.chunk.folder.IndexRunFile.Listing;
+import java.io.IOException;
+import java.io.UncheckedIOException;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.HashSet;
+import java.util.Iterator;
+import java.util.List;
+import java.util.Map;
+import java.util.NavigableMap;
+import java.util.Objects;
+import java.util.Optional;
+import java.util.Set;
+import java.util.SortedSet;
+import java.util.TreeMap;
+import java.util.UUID;
+import java.util.function.Function;
+import java.util.stream.Gatherers;
+
+/**
+ * Scans a store's {@link PackBackend} and reports the recovery actions needed, without changing anything. Loads one pack at a time,
+ * since the index entries of all packs may not fit in memory.
+ */
+final class StoreStartupScan {
+    /** So much of the end of an index is read to compare it with a run: less would be no faster. */
+    private static final int INDEX_END_BYTES = 4096;
+
+    private static final int PACKS_IN_TURN = 64;
+    private static final int READERS = 12;
+
+    private final Path folder;
+    private final PackBackend home;
+    private final List<StartupScanFinding> findings = new ArrayList<>();
+    private final SortedSet<Integer> packs;
+    private final SortedSet<Integer> indexes;
+    private final Set<Integer> headless = new HashSet<>();
+    private final NavigableMap<Integer, Integer> stamps = new TreeMap<>();
+    private final boolean storeFile;
+    private Optional<UUID> incarnation;
+
+    /**
+     * One pack as found.
+     *
+     * @param end just after the last whole frame; where {@code fileBytes} is more, a torn tail
+     *     follows
+     * @param listing what its index says, if that was whole
+     * @param inRun a run has its frames, so they were not read: {@code entries} is empty
+     * @param appendable nothing in it is damaged
+     */
+    record Pack(
+            int sequence,
+            List<PackIndexFile.Entry> entries,
+            long end,
+            long fileBytes,
+            Optional<Listing> listing,
+            boolean inRun,
+            boolean appendable) {}
+
+    /** Is given the packs, oldest first. */
+    interface PackConsumer {
+        void take(Pack pack) throws IOException;
+    }
+
+    private StoreStartupScan(Path folder, PackBackend home) throws IOException {
+        this.folder = folder;
+        this.home = home;
+        this.incarnation = StoreIdentityFile.read(folder);
+        this.storeFile = incarnation.isPresent();
+        this.packs = home.packs();
+        this.indexes = home.indexes();
+    }
+
+    /**
+     * Looks at the names and headers of all packs.
+     *
+     * @throws StoreException.Corrupt when a pack is another store's, or nothing says whose they are
+     */
+    static StoreStartupScan look(Path folder, PackBackend home) throws IOException {
+        StoreStartupScan found = new StoreStartupScan(folder, home);
+        List<Integer> packs = List.copyOf(found.packs);
+        Iterator<Optional<PackFormat.Header>> headers = ofEach(packs, found::header).iterator();
+        for (int pack : packs) {
+            if (!found.checkHeader(pack, headers.next())) {
+                found.headless.add(pack);
+            }
+        }
+        for (int pack : found.indexes) {
+            if (found.incarnation.isEmpty()) {
+                PackIndexFile.parse(home.index(pack), home.indexName(pack))
+                        .ifPresent(content -> found.adopt(content.incarnation()));
+            }
+        }
+        if (found.incarnation.isEmpty() && !found.packs.isEmpty()) {
+            throw new StoreException.Corrupt(
+                    "Refused store "
+                            + folder
+                            + ": it has packs, but neither a file STORE nor a whole pack header"
+                            + " says which incarnation it is");
+        }
+        return found;
+    }
+
+    /** Which store it is; empty when there are no packs either. */
+    Optional<UUID> incarnation() {
+        return incarnation;
+    }
+
+    boolean hasStoreFile() {
+        return storeFile;
+    }
+
+    /** Highest number of a pack that is or was here; 0 when there was none. */
+    int lastSequence() {
+        int pack = packs.isEmpty() ? 0 : packs.last();
+        int index = indexes.isEmpty() ? 0 : indexes.last();
+        return Math.max(pack, index);
+    }
+
+    /** The stamp in a pack's header; where that is lost, in the last whole header before it. */
+    int stamp(int sequence) {
+        Map.Entry<Integer, Integer> known = stamps.floorEntry(sequence);
+        return known == null ? PackFormat.NO_STAMP : known.getValue();
+    }
+
+    /** What {@link #load} has found to be told. */
+    List<StartupScanFinding> findings() {
+        return List.copyOf(findings);
+    }
+
+    /** Whether these are all packs from the first to the last of them, each with that very index and length. */
+    boolean are(List<Listing> listed) throws IOException {
+        List<Integer> numbers = listed.stream().map(Listing::pack).toList();
+        int first = numbers.getFirst();
+        if (!packs.contains(first)
+                || !packs.tailSet(first).stream().limit(numbers.size()).toList().equals(numbers)
+                || !indexes.containsAll(numbers)) {
+            return false;
+        }
+        return !ofEach(listed, this::is).contains(false);
+    }
+
+    private boolean is(Listing listed) throws IOException {
+        byte[] end = home.indexEnd(listed.pack(), INDEX_END_BYTES);
+        return PackIndexFile.digest(end) == listed.digest()
+                && home.bytes(listed.pack()) == listed.fileBytes()
+                && (end.length == INDEX_END_BYTES
+                        || PackIndexFile.parse(end, home.indexName(listed.pack())).isPresent());
+    }
+
+    /** A small read of one pack. */
+    private interface PackRead<P, T> {
+        T at(P pack) throws IOException;
+    }
+
+    /** The answers in order. Many packs are looked at side by side: each look waits for the disk. */
+    private static <P, T> List<T> ofEach(List<P> packs, PackRead<P, T> look) throws IOException {
+        Function<List<P>, List<T>> ofSome =
+                some -> {
+                    List<T> answers = new ArrayList<>();
+                    try {
+                        for (P pack : some) {
+                            answers.add(look.at(pack));
+                        }
+                    } catch (IOException e) {
+                        throw new UncheckedIOException(e);
+                    }
+                    return answers;
+                };
+        try {
+            return packs.size() <= PACKS_IN_TURN
+                    ? ofSome.apply(packs)
+                    : packs.stream()
+                            .gather(Gatherers.windowFixed(PACKS_IN_TURN))
+                            .gather(Gatherers.mapConcurrent(READERS, ofSome))
+                            .flatMap(List::stream)
+                            .toList();
+        } catch (UncheckedIOException e) {
+            throw Objects.requireNonNull(e.getCause());
+        }
+    }
+
+    /** The frames of a pack, read from its index again. @throws IOException when that is not the listed one */
+    static List<PackIndexFile.Entry> entries(PackBackend home, Listing listed) throws IOException {
+        byte[] bytes = home.index(listed.pack());
+        String name = home.indexName(listed.pack());
+        PackIndexFile.Content index =
+                PackIndexFile.parse(bytes, name)
+                        .filter(_ -> PackIndexFile.digest(bytes) == listed.digest())
+                        .orElseThrow(() -> new IOException(name + " is damaged, or was replaced"));
+        return within(index, listed.fileBytes());
+    }
+
+    /**
+     * Reads every pack's index, or the pack where that is missing.
+     *
+     * @param inRuns packs that {@link #are} as listed, and are not read
+     */
+    void load(List<Listing> inRuns, PackConsumer taker) throws IOException {
+        Map<Integer, Listing> listed = new HashMap<>();
+        inRuns.forEach(one -> listed.put(one.pack(), one));
+        for (int pack : packs) {
+            Listing one = listed.get(pack);
+            taker.take(
+                    one == null ? load(pack, pack == packs.last()) : indexed(one, List.of(), true));
+        }
+        Set<Integer> known = new HashSet<>(packs);
+        indexes.forEach(sequence -> {
+            if (known.add(sequence)) {
+                add(
+                        StartupScanFinding.Kind.PACK_LOST,
+                        "the pack of "
+                                + home.indexName(sequence)
+                                + " is gone; its chunks count as missing");
+            }
+        });
+        int first = known.stream().mapToInt(Integer::intValue).min().orElse(1);
+        for (int sequence = first; sequence < lastSequence(); sequence++) {
+            if (!known.contains(sequence)) {
+                add(
+                        StartupScanFinding.Kind.PACK_LOST,
+                        home.packName(sequence)
+                                + " and its index are gone; its chunks count as missing");
+            }
+        }
+        if (!storeFile && incarnation.isPresent()) {
+            add(
+                    StartupScanFinding.Kind.STORE_FILE_REBUILT,
+                    folder.resolve(StoreIdentityFile.NAME)
+                            + " was gone; the packs say "
+                            + incarnation.get());
+        }
+    }
+
+    private Pack load(int sequence, boolean last) throws IOException {
+        String name = home.packName(sequence);
+        boolean hasIndex = indexes.contains(sequence);
+        boolean headerWhole = !headless.contains(sequence);
+        long fileBytes = home.bytes(sequence);
+        byte[] bytes = hasIndex ? home.index(sequence) : new byte[0];
+        Optional<PackIndexFile.Content> index = index(sequence, bytes);
+        if (index.isPresent()) {
+            List<PackIndexFile.Entry> entries = within(index.get(), fileBytes);
+            long digest = PackIndexFile.digest(bytes);
+            long packBytes = index.get().packBytes();
+            return indexed(
+                    Listing.of(sequence, entries, packBytes, fileBytes, digest), entries, false);
+        }
+        PackScanner.Scan scan = PackScanner.scan(home, sequence, stamp(sequence));
+        if (scan.entries().isEmpty() && scan.holes().isEmpty() && !headerWhole && last) {
+            // A crash while it was made: it never held a durable frame. The store makes it again.
+            add(StartupScanFinding.Kind.TORN_TAIL, name + " was never finished; it holds nothing");
+            return new Pack(sequence, List.of(), 0, fileBytes, Optional.empty(), false, true);
+        }
+        if (hasIndex || !last) {
+            add(
+                    StartupScanFinding.Kind.INDEX_REBUILT,
+                    "the index of "
+                            + name
+                            + (hasIndex ? " was damaged" : " was missing")
+                            + "; built again from "
+                            + scan.entries().size()
+                            + " frames");
+        }
+        if (!headerWhole) {
+            add(StartupScanFinding.Kind.DAMAGE, "the header of " + name + " is damaged");
+        }
+        for (PackScanner.Hole hole : scan.holes()) {
+            add(
+                    StartupScanFinding.Kind.DAMAGE,
+                    "%s is damaged from offset %d to %d; the chunks there count as missing"
+                            .formatted(name, hole.from(), hole.to()));
+        }
+        if (scan.end() < scan.fileBytes()) {
+            add(
+                    StartupScanFinding.Kind.TORN_TAIL,
+                    "%s: %d bytes after offset %d are no whole frame; cut off"
+                            .formatted(name, scan.fileBytes() - scan.end(), scan.end()));
+        }
+        return new Pack(
+                sequence,
+                scan.entries(),
+                scan.end(),
+                fileBytes,
+                Optional.empty(),
+                false,
+                headerWhole && scan.holes().isEmpty());
+    }
+
+    private Pack indexed(Listing listing, List<PackIndexFile.Entry> entries, boolean inRun) {
+        int sequence = listing.pack();
+        long end = listing.packBytes();
+        long fileBytes = listing.fileBytes();
+        if (headless.contains(sequence)) {
+            add(
+                    StartupScanFinding.Kind.DAMAGE,
+                    "the header of " + home.packName(sequence) + " is damaged");
+        }
+        if (fileBytes != end) {
+            add(
+                    StartupScanFinding.Kind.DAMAGE,
+                    "%s has %d bytes, its index says %d; chunks beyond its end count as missing"
+                            .formatted(home.packName(sequence), fileBytes, end));
+        }
+        return new Pack(sequence, entries, end, fileBytes, Optional.of(listing), inRun, false);
+    }
+
+    private static List<PackIndexFile.Entry> within(PackIndexFile.Content index, long fileBytes) {
+        return index.entries().stream().map(entry -> within(entry, fileBytes)).toList();
+    }
+
+    private static PackIndexFile.Entry within(PackIndexFile.Entry entry, long fileBytes) {
+        return (long) entry.offset() + entry.frameBytes() <= fileBytes
+                ? entry
+                : new PackIndexFile.Entry(
+                        entry.id(), entry.kind(), entry.offset(), entry.frameBytes(), true);
+    }
+
+    private Optional<PackIndexFile.Content> index(int sequence, byte[] bytes) throws IOException {
+        Optional<PackIndexFile.Content> index =
+                PackIndexFile.parse(bytes, home.indexName(sequence));
+        return index.filter(content -> content.sequence() == sequence && sound(content))
+                .filter(content -> incarnation.equals(Optional.of(content.incarnation())));
+    }
+
+    /** True when frames lie one behind the other within the pack. */
+    private static boolean sound(PackIndexFile.Content index) {
+        long end = PackFormat.HEADER_BYTES;
+        for (PackIndexFile.Entry entry : index.entries()) {
+            if (entry.offset() < end + PackFormat.RECORD_BYTES
+                    || entry.frameBytes() <= 0
+                    || entry.frameBytes() > io.holdfast.chunk.Frame.MAX_BYTES) {
+                return false;
+            }
+            end = (long) entry.offset() + entry.frameBytes();
+        }
+        return end <= index.packBytes() && index.packBytes() <= Integer.MAX_VALUE;
+    }
+
+    private void adopt(UUID found) {
+        if (incarnation.isEmpty()) {
+            incarnation = Optional.of(found);
+        }
+    }
+
+    /** Empty when it is not whole. */
+    private Optional<PackFormat.Header> header(int sequence) throws IOException {
+        byte[] bytes = new byte[PackFormat.HEADER_BYTES];
+        try (PackBackend.Reader file = home.open(sequence)) {
+            if (file.bytes() < bytes.length) {
+                return Optional.empty();
+            }
+            file.read(0, bytes, bytes.length);
+        }
+        return PackFormat.parseHeader(bytes, home.packName(sequence));
+    }
+
+    /** True when the header is whole. @throws StoreException.Corrupt when it is another store's */
+    private boolean checkHeader(int sequence, Optional<PackFormat.Header> header)
+            throws IOException {
+        if (header.isEmpty()) {
+            return false;
+        }
+        adopt(header.get().incarnation());
+        if (!incarnation.equals(Optional.of(header.get().incarnation()))
+                || header.get().sequence() != sequence) {
+            throw new StoreException.Corrupt(
+                    "Refused store %s: %s is pack %d of store %s, not pack %d of store %s; move it away"
+                            .formatted(
+                                    folder,
+                                    home.packName(sequence),
+                                    header.get().sequence(),
+                                    header.get().incarnation(),
+                                    sequence,
+                                    incarnation.map(UUID::toString).orElse("?")));
+        }
+        stamps.put(sequence, header.get().stamp());
+        return true;
+    }
+
+    private void add(StartupScanFinding.Kind kind, String message) {
+        findings.add(new StartupScanFinding(kind, message));
+    }
+}

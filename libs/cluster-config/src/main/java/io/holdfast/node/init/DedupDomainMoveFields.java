@@ -1,0 +1,65 @@
+package io.holdfast.node.init;
+
+import com.google.protobuf.InvalidProtocolBufferException;
+import io.holdfast.agent.orders.DomainMoveOrders;
+import io.holdfast.agent.proto.v1.DomainMove;
+import io.holdfast.standard.FormatException;
+import io.holdfast.standard.Resource;
+import java.util.Base64;
+import java.util.List;
+import java.util.Optional;
+import java.util.UUID;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
+
+/** The optional fields of a client resource that record its moves between dedup domains. */
+public final class DedupDomainMoveFields {
+    /** The newest move, in base64: nodes bring it to the client's agents. */
+    public static final String MOVE = "domainMove";
+
+    /** The UUIDs of the domains that the client has left. Their keys open its older backups and its recorded secrets. */
+    private static final String FORMER = "formerDomains";
+
+    private DedupDomainMoveFields() {}
+
+    /** The newest move, if the client was ever moved. @throws FormatException when the field is malformed */
+    public static Optional<DomainMove> move(Resource client) {
+        String text = client.optional().get(MOVE);
+        if (text == null) {
+            return Optional.empty();
+        }
+        try {
+            return Optional.of(DomainMove.parseFrom(Base64.getDecoder().decode(text)));
+        } catch (InvalidProtocolBufferException | IllegalArgumentException e) {
+            throw new FormatException(
+                    MOVE + " of client " + client.name(), "(hidden)", 0, "what client set wrote");
+        }
+    }
+
+    /** The number of the client's next move. */
+    public static int nextNumber(Resource client) {
+        return move(client).map(move -> DomainMoveOrders.terms(move).getNumber()).orElse(0) + 1;
+    }
+
+    /** The domains that the client has left, as the texts of their UUIDs. */
+    public static List<String> former(Resource client) {
+        return Stream.of(client.optional().getOrDefault(FORMER, "").split(" "))
+                .filter(id -> !id.isEmpty())
+                .toList();
+    }
+
+    /** Whether the client has left this domain. */
+    public static boolean hasLeft(Resource client, UUID domain) {
+        return former(client).contains(domain.toString());
+    }
+
+    /** The resource with one more move, out of the domain {@code from}. */
+    public static Resource moved(Resource client, UUID from, DomainMove move) {
+        String former =
+                Stream.concat(former(client).stream(), Stream.of(from.toString()))
+                        .distinct()
+                        .collect(Collectors.joining(" "));
+        return client.withOptional(FORMER, former)
+                .withOptional(MOVE, Base64.getEncoder().encodeToString(move.toByteArray()));
+    }
+}

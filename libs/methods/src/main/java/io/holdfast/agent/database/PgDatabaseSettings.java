@@ -1,0 +1,228 @@
+package io.holdfast.agent.database;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
+
+import io.holdfast.agent.piece.JobFailed;
+import io.holdfast.agent.piece.JobMonitor;
+import io.holdfast.agent.stream.DumpWriter;
+import io.holdfast.agent.stream.StoredDump;
+import io.holdfast.standard.Json;
+import io.holdfast.standard.JsonView;
+import java.io.IOException;
+import java.io.InputStream;
+import java.util.List;
+import java.util.Optional;
+
+/** What {@code pg_dump} leaves out of a database that is restored under another name: locale, tablespace, owner, rights and settings. */
+final class PgDatabaseSettings {
+    /** For {@code psql --set db=NAME}, after the load. */
+    private static final String SCRIPT = "database.sql";
+
+    /** For {@code CREATE DATABASE}. Backups of 0.2 have only the {@link #NOTES}, which agents of 0.2 need. */
+    private static final String DEFINITION = "database.json";
+
+    private static final List<String> NOTES = List.of("encoding", "collate", "ctype", "icu");
+    private static final int MOST_BYTES = 1 << 20;
+
+    /** Through JSON, because the columns differ by version. */
+    private static final String DEFINITION_QUERY =
+            """
+            SELECT json_strip_nulls(json_build_object(
+              'encoding', pg_encoding_to_char(encoding), 'collate', datcollate, 'ctype', datctype,
+              'icu', CASE j->>'datlocprovider' WHEN 'i' THEN coalesce(j->>'daticulocale', j->>'datlocale') END,
+              'icuRules', j->>'daticurules',
+              'builtin', CASE j->>'datlocprovider' WHEN 'b' THEN j->>'datlocale' END,
+              'owner', pg_get_userbyid(datdba),
+              'tablespace', (SELECT spcname FROM pg_tablespace WHERE oid = dattablespace),
+              'tablespaces', (SELECT json_agg(spcname ORDER BY spcname) FROM pg_tablespace
+                WHERE oid = dattablespace OR oid IN (SELECT reltablespace FROM pg_class WHERE relpersistence <> 't'))))
+            FROM pg_database d, to_jsonb(d) j WHERE datname = current_database()\
+            """;
+
+    /** The SQL for the {@code value} of a setting called {@code name}. */
+    private static final String SETTING_VALUE =
+            """
+            CASE WHEN name !~ '^(search_path|temp_tablespaces|.*_preload_libraries)$' THEN quote_literal(value)
+              ELSE (SELECT coalesce(string_agg(quote_literal(coalesce(replace(m[1], '""', '"'),
+                  CASE WHEN name ~ 'libraries' THEN m[2] ELSE lower(m[2]) END)), ', '), quote_literal(''))
+                FROM regexp_matches(value, '"((?:[^"]|"")*)"|([^",[:space:]]+)', 'g') m) END\
+            """;
+
+    /**
+     * Every role may set things for itself in every database, also in one that it cannot enter. So a backup has no endless
+     * settings of such a role.
+     */
+    private static final String KEPT_SETTING =
+            "(setrole IN (0, datdba) OR octet_length(setconfig::text) <= 65536)";
+
+    private static final String ROLES_LEFT_OUT =
+            """
+            SELECT quote_ident(pg_get_userbyid(setrole)) FROM pg_db_role_setting, pg_database d
+            WHERE setdatabase = d.oid AND datname = $name AND NOT $kept\
+            """;
+
+    /**
+     * A database's owner chooses its settings, and {@code psql} will read them: each element of a list is quoted, too.
+     * A role can have one that nobody can set again. That ends no restore: {@code psql} prints why, and goes on.
+     */
+    private static final String PROPERTY_STATEMENTS =
+            """
+            SELECT statement FROM pg_database d, LATERAL (
+              SELECT 1, format('ALTER DATABASE :"db" OWNER TO %I;', pg_get_userbyid(datdba))
+              UNION ALL SELECT 2, format('ALTER DATABASE :"db" CONNECTION LIMIT %s IS_TEMPLATE %s;', datconnlimit, datistemplate::text)
+              UNION ALL SELECT 3, format('COMMENT ON DATABASE :"db" IS %L;', shobj_description(d.oid, 'pg_database'))
+              UNION ALL SELECT 4, 'REVOKE ALL ON DATABASE :"db" FROM PUBLIC;'
+              UNION ALL SELECT 5, format('GRANT %s ON DATABASE :"db" TO %s%s;', privilege_type,
+                  CASE grantee WHEN 0 THEN 'PUBLIC' ELSE quote_ident(pg_get_userbyid(grantee)) END,
+                  CASE WHEN is_grantable THEN ' WITH GRANT OPTION' END)
+                FROM aclexplode(coalesce(datacl, acldefault('d', datdba)))
+              UNION ALL SELECT 7, E'\\\\set ON_ERROR_STOP off'
+              UNION ALL SELECT CASE setrole WHEN 0 THEN 6 ELSE 8 END, format('ALTER %sDATABASE :"db" SET %I TO %s;',
+                  CASE WHEN setrole <> 0 THEN format('ROLE %I IN ', pg_get_userbyid(setrole)) END, name,
+                  $value)
+                FROM pg_db_role_setting, unnest(setconfig) setting, split_part(setting, '=', 1) name,
+                  substr(setting, length(name) + 2) value
+                WHERE setdatabase = d.oid AND $kept) statements(step, statement)
+            WHERE datname = $name ORDER BY step\
+            """;
+
+    private final StoredDump stored;
+    private final JsonView definition;
+
+    PgDatabaseSettings(StoredDump stored) throws IOException {
+        this.stored = stored;
+        if (stored.names().contains(DEFINITION)) {
+            definition = Json.parse(new String(stored.bytes(DEFINITION, MOST_BYTES), UTF_8)).view();
+        } else {
+            var _ = UndoableRestore.word(stored, "encoding");
+            Json.Builder notes = Json.object();
+            NOTES.forEach(key -> notes.put(key, stored.note(key)));
+            definition = notes.build().view();
+        }
+    }
+
+    /** Fills {@code $kept}, {@code $value} and {@code $name} into a query. */
+    static String query(String template, String database) {
+        return template.replace("$kept", KEPT_SETTING)
+                .replace("$value", SETTING_VALUE)
+                .replace("$name", PgInstance.text(database));
+    }
+
+    static void add(PgInstance postgres, String database, DumpWriter dump) throws IOException {
+        JobMonitor monitor = dump.monitor();
+        JsonView definition =
+                new PgInstance(postgres.server(), postgres.version(), database)
+                        .json(monitor, DEFINITION_QUERY);
+        dump.add(DEFINITION, definition.value().print().getBytes(UTF_8));
+        NOTES.forEach(
+                key -> definition.optional(key).ifPresent(value -> dump.note(key, value.string())));
+        for (String role :
+                postgres.sql(monitor, query(ROLES_LEFT_OUT, database)).lines().toList()) {
+            monitor.warn(
+                    "The settings of role %s are skipped: they have more than 64 KiB. To remove them: ALTER ROLE %s IN DATABASE %s RESET ALL"
+                            .formatted(role, role, PgInstance.quoted(database)));
+        }
+        // Streamed: the database's owner chooses how long its settings are.
+        try (InputStream script = postgres.answer(monitor, query(PROPERTY_STATEMENTS, database))) {
+            dump.add(SCRIPT, script);
+        }
+    }
+
+    private Optional<String> get(String key) {
+        return definition.optional(key).map(JsonView::string);
+    }
+
+    /** Whether {@link #createOptions} knows, and so warns of, all tablespaces that the dump uses. */
+    boolean listsTablespaces() {
+        return definition.has("tablespaces");
+    }
+
+    /** The options of {@code CREATE DATABASE} on this server. Warns of tablespaces that it lacks. */
+    String createOptions(PgInstance postgres, String target) throws IOException {
+        return "ENCODING %s LC_COLLATE %s LC_CTYPE %s"
+                        .formatted(
+                                PgInstance.literal(definition.string("encoding")),
+                                PgInstance.literal(definition.string("collate")),
+                                PgInstance.literal(definition.string("ctype")))
+                + provider(postgres.version())
+                + get("owner").map(owner -> " OWNER " + PgInstance.quoted(owner)).orElse("")
+                + tablespace(postgres, target)
+                        .map(name -> " TABLESPACE " + PgInstance.quoted(name))
+                        .orElse("");
+    }
+
+    /** Always stated where the server knows providers: else the database would take the template's, and sort differently. */
+    private String provider(PgVersion server) throws JobFailed {
+        int needed =
+                definition.has("builtin")
+                        ? 17
+                        : definition.has("icuRules") ? 16 : definition.has("icu") ? 15 : 0;
+        if (!server.atLeast(needed)) {
+            throw new JobFailed(
+                    "Nothing was restored: this server is PostgreSQL %s, and the database's collation needs %d or later. Restore it on such a server"
+                            .formatted(server, needed));
+        }
+        return get("builtin")
+                        .map(locale ->
+                                " LOCALE_PROVIDER builtin BUILTIN_LOCALE "
+                                        + PgInstance.literal(locale))
+                        .or(() ->
+                                get("icu")
+                                        .map(locale ->
+                                                " LOCALE_PROVIDER icu ICU_LOCALE "
+                                                        + PgInstance.literal(locale)))
+                        .orElse(server.atLeast(15) ? " LOCALE_PROVIDER libc" : "")
+                + get("icuRules")
+                        .map(rules -> " ICU_RULES " + PgInstance.literal(rules))
+                        .orElse("");
+    }
+
+    /** The backup's tablespace; where that is unknown or missing, that of the database which is replaced. */
+    private Optional<String> tablespace(PgInstance postgres, String target) throws IOException {
+        JobMonitor monitor = stored.monitor();
+        List<String> existing =
+                postgres.sql(monitor, "SELECT spcname FROM pg_tablespace").lines().toList();
+        for (JsonView used :
+                definition.optional("tablespaces").map(JsonView::list).orElse(List.of())) {
+            if (!existing.contains(used.string())) {
+                monitor.warn(missingTablespace(used.string()));
+            }
+        }
+        String replaced =
+                postgres.sql(
+                        monitor,
+                        "SELECT spcname FROM pg_tablespace t, pg_database WHERE t.oid = dattablespace AND datname = "
+                                + PgInstance.text(target));
+        // Naming the default one takes a right that few users have.
+        return get("tablespace")
+                .filter(existing::contains)
+                .or(() -> replaced.lines().findFirst())
+                .filter(name -> !name.equals("pg_default"));
+    }
+
+    static String missingTablespace(String name) {
+        return "Tablespace "
+                + name
+                + " is not on this server, so its data goes into another one. To keep it apart, run CREATE TABLESPACE and restore again";
+    }
+
+    /** Gives a loaded database its owner, rights and settings. */
+    void apply(PgInstance postgres, String database, boolean skipFailed) throws IOException {
+        try {
+            postgres.attempt(
+                            stored.monitor(),
+                            stored.open(SCRIPT),
+                            "db=" + database,
+                            "ON_ERROR_STOP=" + !skipFailed)
+                    .forEach(why ->
+                            stored.monitor()
+                                    .warn("A privilege or setting is not restored: " + why));
+        } catch (JobFailed e) {
+            throw skipFailed
+                    ? e
+                    : PgArchive.notCreated(
+                            "A privilege or setting of the database",
+                            String.valueOf(e.getMessage()));
+        }
+    }
+}

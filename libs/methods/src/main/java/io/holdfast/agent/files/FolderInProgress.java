@@ -1,0 +1,128 @@
+package io.holdfast.agent.files;
+
+import io.holdfast.agent.piece.KnownChunk;
+import io.holdfast.agent.piece.PartPieces;
+import io.holdfast.agent.piece.PieceWriter;
+import io.holdfast.chunk.FileAttributes;
+import io.holdfast.chunk.ManifestEntry;
+import io.holdfast.chunk.ManifestWriter;
+import io.holdfast.chunk.Reference;
+import io.holdfast.chunk.Timestamp;
+import java.io.IOException;
+import java.util.ArrayList;
+import java.util.Arrays;
+import java.util.Collections;
+import java.util.Comparator;
+import java.util.List;
+import java.util.Set;
+import java.util.concurrent.atomic.AtomicInteger;
+import org.jspecify.annotations.Nullable;
+
+/** A folder, or a {@link LargeFolderSlicer} slice of one, whose entries a backup is still reading. */
+final class FolderInProgress implements PartPieces.Unfinished {
+    private static final FileAttributes NO_ATTRIBUTES =
+            new FileAttributes(
+                    0, 0, 0, "", "", new Timestamp(0, 0), 0, Collections.emptySortedMap());
+
+    final @Nullable FolderInProgress parent;
+    final TreePath at;
+    final FileScanner.Stat stat;
+    final AtomicInteger pending = new AtomicInteger(1);
+    final List<ManifestEntry> entries = new ArrayList<>();
+    final List<FileCache.Known> known = new ArrayList<>();
+
+    /** Its manifest nodes in the last backup, where the storage has them all. */
+    FileCache.@Nullable Known nodesBefore;
+
+    /** The memory that its names take, and its entries if they are plain. */
+    long bytes;
+
+    // What it holds in all, and those above it when it began; for FolderHeapBudget alone.
+    long held;
+    long heldAbove;
+
+    /** Of the several sources, the one that the folder is in; -1 above them. */
+    final int source;
+
+    /** The names of a slice; empty for a folder. */
+    final List<byte[]> slice;
+
+    /** Of a folder that was cut: its slices that are written. Each has an entry, too, which a part piece keeps. */
+    final List<ManifestWriter.Slice> slices = new ArrayList<>(0);
+
+    FolderInProgress(
+            @Nullable FolderInProgress parent, TreePath at, FileScanner.Stat stat, int source) {
+        this(parent, at, stat, source, List.of());
+    }
+
+    private FolderInProgress(
+            @Nullable FolderInProgress parent,
+            TreePath at,
+            FileScanner.Stat stat,
+            int source,
+            List<byte[]> slice) {
+        this.parent = parent;
+        this.at = at;
+        this.stat = stat;
+        this.source = source;
+        this.slice = slice;
+    }
+
+    /** A slice with these names, for which this folder waits. */
+    FolderInProgress cut(List<byte[]> names) {
+        pending.incrementAndGet();
+        return new FolderInProgress(this, at, stat, source, names);
+    }
+
+    /** Takes a slice that is written. */
+    synchronized void add(ManifestWriter.Slice written) {
+        slices.add(written);
+        entries.add(ManifestEntry.directory(written.firstName(), NO_ATTRIBUTES, written.node()));
+    }
+
+    synchronized void add(ManifestEntry entry) {
+        entries.add(entry);
+    }
+
+    synchronized void remember(FileCache.Known file) {
+        known.add(file);
+    }
+
+    /** Writes the node of its sorted entries, and remembers that for the next backup. */
+    Reference node(PieceWriter.Lane lane, List<ManifestEntry> sorted) throws IOException {
+        if (!slices.isEmpty()) {
+            slices.sort(
+                    Comparator.comparing(ManifestWriter.Slice::firstName, Arrays::compareUnsigned));
+            return lane.joined(slices);
+        }
+        if (parent == null) {
+            return lane.top(sorted);
+        }
+        List<KnownChunk> nodes = new ArrayList<>(1);
+        Reference node = lane.folder(sorted, FileCache.byFingerprint(nodesBefore, Set.of()), nodes);
+        if (!sorted.isEmpty()) {
+            remember(FileCache.Known.ofNodes(nodes));
+        }
+        return node;
+    }
+
+    byte[] path() {
+        return at.bytes();
+    }
+
+    /** Under which path the {@link FileCache} knows its files. No real path has a zero. */
+    byte[] cachePath() {
+        return slice.isEmpty()
+                ? path()
+                : PathBytes.join(PathBytes.join(path(), new byte[1]), slice.getFirst());
+    }
+
+    @Override
+    public synchronized List<ManifestEntry> entriesSoFar() {
+        return List.copyOf(entries);
+    }
+
+    synchronized List<FileCache.Known> knownSoFar() {
+        return new ArrayList<>(known);
+    }
+}

@@ -1,0 +1,336 @@
+package io.holdfast.agent.service;
+
+import com.google.common.util.concurrent.Uninterruptibles;
+import io.holdfast.agent.child.ChildProcessJobs;
+import io.holdfast.agent.database.DumpLoadCheck;
+import io.holdfast.agent.files.RestoreSpaceBudget;
+import io.holdfast.agent.files.RestoreVerifier;
+import io.holdfast.agent.files.TreeRemoval;
+import io.holdfast.agent.method.Method;
+import io.holdfast.agent.piece.JobFailed;
+import io.holdfast.agent.piece.JobMonitor;
+import io.holdfast.agent.piece.JobStorage;
+import io.holdfast.agent.piece.PieceReader;
+import io.holdfast.agent.proto.v1.DumpCheck;
+import io.holdfast.agent.proto.v1.Outcome;
+import io.holdfast.agent.stream.HookRunner;
+import io.holdfast.chunk.ClientKeys;
+import io.holdfast.common.DurableFile;
+import io.holdfast.standard.FormatException;
+import io.holdfast.standard.Identifier;
+import io.holdfast.standard.Json;
+import io.holdfast.standard.JsonView;
+import java.io.IOException;
+import java.nio.charset.StandardCharsets;
+import java.nio.file.DirectoryStream;
+import java.nio.file.Files;
+import java.nio.file.LinkOption;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.time.InstantSource;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Optional;
+import java.util.UUID;
+import java.util.concurrent.Semaphore;
+import java.util.concurrent.TimeUnit;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Manages the folders of restores that data owners request (output {@code copy:test} or {@code copy:files}). A copy never fills its
+ * disk, and is deleted when another is created a week or more later; a test is deleted by the client's next test. Only folders that
+ * this agent created and recorded are deleted.
+ *
+ * <p>A test is read back and compared with its piece, and its databases are loaded. If its output has {@code program:NAME}, the
+ * {@link HookRunner} runs that hook for each step, named in {@code HOLDFAST_STEP}: {@code prepare} before anything is written,
+ * {@code start} after a successful comparison, and {@code remove} before deletion. Thread-safe.
+ */
+final class OwnerRestoreFolders {
+    static final Duration KEPT = Duration.ofDays(7);
+
+    private static final Logger log = LoggerFactory.getLogger(OwnerRestoreFolders.class);
+    private static final Duration PROGRAM_LIMIT = Duration.ofHours(1);
+    private static final String TEST = "test";
+
+    private final Path notes;
+    private final HookRunner hooks;
+    private final DumpLoadCheck dumps;
+    private final ChildProcessJobs children;
+    private final ClientKeys keys;
+    private final InstantSource clock;
+
+    /** One at a time: each reckons with the room that it has found. */
+    private final Semaphore turn = new Semaphore(1, true);
+
+    /**
+     * One folder.
+     *
+     * @param of where the pieces of its client are stored: the same for each test of that client
+     * @param program may be empty
+     * @param inode of the folder that it is in: a path may be made to lead elsewhere
+     */
+    private record Copy(
+            UUID job,
+            String kind,
+            String of,
+            String target,
+            String program,
+            long madeMillis,
+            String inode) {
+        static Copy parse(String text) {
+            JsonView json = Json.parse(text).view();
+            return new Copy(
+                    json.uuid("job"),
+                    json.string("kind"),
+                    json.string("of"),
+                    json.string("target"),
+                    json.string("program"),
+                    Long.parseLong(json.string("made")),
+                    json.string("inode"));
+        }
+
+        byte[] bytes() {
+            return Json.strings(
+                            Map.of(
+                                    "job",
+                                    job.toString(),
+                                    "kind",
+                                    kind,
+                                    "of",
+                                    of,
+                                    "target",
+                                    target,
+                                    "program",
+                                    program,
+                                    "made",
+                                    Long.toString(madeMillis),
+                                    "inode",
+                                    inode))
+                    .print()
+                    .getBytes(StandardCharsets.UTF_8);
+        }
+
+        boolean isTest() {
+            return kind.equals(TEST);
+        }
+    }
+
+    OwnerRestoreFolders(MediaAgentService.Options options, ChildProcessJobs children) {
+        this.children = children;
+        this.dumps = new DumpLoadCheck(options.dataDir());
+        this.notes = options.dataDir().resolve("copies");
+        this.hooks =
+                new HookRunner(options.dataDir().resolve("hooks"), "agent", "owner's test program");
+        this.keys = options.keys().get();
+        this.clock = options.clock();
+    }
+
+    /** What a method does for a restore, with all that a copy needs around it; unchanged when it is none. */
+    Method.Transfer around(Identifier input, Method.Restore restore, Method.Transfer writing) {
+        Optional<String> kind = restore.output().param("copy");
+        if (kind.isEmpty()) {
+            return writing;
+        }
+        if (restore.order().getDryRun()) {
+            return (storage, monitor) -> {
+                requirePossible(restore.output());
+                return writing.run(storage, monitor);
+            };
+        }
+        return (storage, monitor) -> {
+            await(monitor);
+            try {
+                long began = System.nanoTime();
+                Copy copy = begin(kind.get(), input, restore, monitor);
+                return fill(copy, restore, writing, storage, monitor, began);
+            } finally {
+                turn.release();
+            }
+        };
+    }
+
+    private void await(JobMonitor monitor) {
+        while (!Uninterruptibles.tryAcquireUninterruptibly(turn, Duration.ofMillis(200))) {
+            monitor.checkCancelled();
+        }
+    }
+
+    /** Refuses, also in a dry run, a copy that lacks its folder or its program. */
+    private void requirePossible(Identifier output) throws IOException {
+        Path target = Path.of(output.location());
+        Path above = Objects.requireNonNullElse(target.getParent(), target);
+        if (!Files.isDirectory(above)) {
+            throw new JobFailed(
+                    "The folder for copies, " + above + ", does not exist; nothing was restored");
+        }
+        if (!Files.notExists(target, LinkOption.NOFOLLOW_LINKS)) {
+            throw new JobFailed(
+                    "A copy needs a new folder, and "
+                            + target
+                            + " already exists; nothing was restored");
+        }
+        Optional<String> program = output.param("program");
+        if (program.isPresent()) {
+            hooks.requireOwn(program.get());
+        }
+    }
+
+    /** Makes room, and notes the folder before it is there. */
+    private Copy begin(String kind, Identifier input, Method.Restore restore, JobMonitor monitor)
+            throws IOException {
+        requirePossible(restore.output());
+        Path target = Path.of(restore.output().location());
+        Path above = Objects.requireNonNullElse(target.getParent(), target);
+        Copy copy =
+                new Copy(
+                        restore.job(),
+                        kind,
+                        input.location(),
+                        target.toString(),
+                        restore.output().param("program").orElse(""),
+                        clock.millis(),
+                        inode(above));
+
+        for (Copy old : noted()) {
+            if (copy.madeMillis() - old.madeMillis() > KEPT.toMillis()
+                    || (copy.isTest() && old.isTest() && old.of().equals(copy.of()))) {
+                remove(old, monitor);
+            }
+        }
+        DurableFile.write(note(copy), copy.bytes());
+        return copy;
+    }
+
+    private Outcome.Builder fill(
+            Copy copy,
+            Method.Restore restore,
+            Method.Transfer writing,
+            JobStorage storage,
+            JobMonitor monitor,
+            long began)
+            throws IOException {
+        Path target = Path.of(copy.target());
+        Outcome.Builder outcome;
+        long worked;
+        try {
+            run(copy, "prepare", monitor);
+            // The program may have mounted a disk there.
+            Path disk =
+                    Files.isDirectory(target) ? target : Objects.requireNonNull(target.getParent());
+            monitor.allowRoom(RestoreSpaceBudget.at(disk).bytes(), RestoreSpaceBudget.watch(disk));
+            long from = System.nanoTime();
+            outcome = writing.run(storage, monitor);
+            worked = System.nanoTime() - from;
+        } catch (IOException | RuntimeException e) {
+            remove(copy, monitor);
+            throw e;
+        }
+        if (copy.isTest() && outcome.getState() != Outcome.State.FAILED) {
+            monitor.phase("compare");
+            int before = monitor.errors();
+            if (restore.order().hasGrant()) {
+                children.compare(keys, restore, target, storage, monitor);
+            } else {
+                RestoreVerifier.logDifferences(
+                        keys, restore.key(), restore.header(), target, storage, monitor);
+            }
+            if (monitor.errors() > before) {
+                return outcome.setState(Outcome.State.FAILED)
+                        .setMessage(
+                                "What was restored differs from the backup; the job's log names each path");
+            }
+            loadDumps(restore, target, storage, monitor, outcome);
+            monitor.phase("program");
+            run(copy, "start", monitor);
+        }
+        return outcome.setAsideMillis(
+                TimeUnit.NANOSECONDS.toMillis(System.nanoTime() - began - worked));
+    }
+
+    /** Logs under each database's source what was proved of it. One that does not load fails the test. */
+    private void loadDumps(
+            Method.Restore restore,
+            Path target,
+            JobStorage storage,
+            JobMonitor monitor,
+            Outcome.Builder outcome)
+            throws IOException {
+        monitor.phase("load");
+        try (PieceReader piece = PieceReader.open(storage, restore.key(), restore.header())) {
+            for (DumpCheck dump : dumps.run(piece, target, restore.order().hasGrant(), monitor)) {
+                switch (dump.getResult()) {
+                    case FAILED -> throw new JobFailed(dump.getSource() + " " + dump.getText());
+                    case LOADED_IN_PART -> {
+                        monitor.warn(dump.getSource() + " " + dump.getText());
+                        outcome.setState(Outcome.State.COMPLETED_WITH_WARNINGS)
+                                .setWarnings(monitor.warnings());
+                    }
+                    default -> monitor.say(dump.getSource(), dump.getText());
+                }
+            }
+        }
+    }
+
+    private void run(Copy copy, String step, JobMonitor monitor) throws IOException {
+        if (!copy.program().isEmpty()) {
+            hooks.run(
+                    copy.program(),
+                    PROGRAM_LIMIT,
+                    Map.of(
+                            "HOLDFAST_STEP",
+                            step,
+                            "HOLDFAST_JOB",
+                            copy.job().toString(),
+                            "HOLDFAST_TARGET",
+                            copy.target()),
+                    monitor,
+                    !step.equals("remove"));
+        }
+    }
+
+    /** A folder stays while its program fails: something may still be mounted in it. */
+    private void remove(Copy copy, JobMonitor monitor) {
+        try {
+            // What an earlier test's program says may be of another owner's system by now.
+            run(copy, "remove", new JobMonitor((_, who, what) -> log.info("{}: {}", who, what)));
+            Path target = Path.of(copy.target());
+            Path above = Objects.requireNonNull(target.getParent());
+            if (Files.isDirectory(above) && inode(above).equals(copy.inode())) {
+                TreeRemoval.remove(target);
+            }
+            Files.delete(note(copy));
+        } catch (IOException e) {
+            log.warn("The copy in {} stays: {}", copy.target(), e.getMessage());
+            monitor.warn(
+                    "The copy in "
+                            + copy.target()
+                            + " could not be removed; the agent's own log says why");
+        }
+    }
+
+    private static String inode(Path folder) throws IOException {
+        return Files.getAttribute(folder, "unix:ino") + " " + folder.toRealPath();
+    }
+
+    private Path note(Copy copy) {
+        return notes.resolve(copy.job() + ".json");
+    }
+
+    private List<Copy> noted() throws IOException {
+        List<Copy> all = new ArrayList<>();
+        try (DirectoryStream<Path> files =
+                Files.newDirectoryStream(Files.createDirectories(notes), "*.json")) {
+            for (Path file : files) {
+                try {
+                    all.add(Copy.parse(Files.readString(file)));
+                } catch (FormatException | NumberFormatException e) {
+                    log.warn("{} cannot be read, so its copy stays: {}", file, e.getMessage());
+                }
+            }
+        }
+        return all;
+    }
+}

@@ -1,0 +1,66 @@
+package io.holdfast.replication.raft;
+
+import org.apache.ratis.proto.RaftProtos;
+import org.apache.ratis.protocol.RaftPeerId;
+import org.apache.ratis.thirdparty.io.grpc.ForwardingServerCallListener;
+import org.apache.ratis.thirdparty.io.grpc.Metadata;
+import org.apache.ratis.thirdparty.io.grpc.ServerCall;
+import org.apache.ratis.thirdparty.io.grpc.ServerCallHandler;
+import org.apache.ratis.thirdparty.io.grpc.ServerInterceptor;
+import org.apache.ratis.thirdparty.io.grpc.Status;
+
+/**
+ * Refuses Raft messages that are addressed to another member.
+ *
+ * <p>A node that has lost its log comes back at the same address under a new id. Until the group has replaced the old id,
+ * the others go on sending to it, and Ratis (3.3.0) does not look whom a request is for. The new member would vote and
+ * acknowledge in the name of one whose votes and entries it does not have; and two streams of entries at once, one for each
+ * id, leave its log unable to take any more.
+ */
+record MisaddressedRpcFilter(RaftPeerId self) implements ServerInterceptor {
+    @Override
+    public <A, B> ServerCall.Listener<A> interceptCall(
+            ServerCall<A, B> call, Metadata headers, ServerCallHandler<A, B> next) {
+        return new ForwardingServerCallListener.SimpleForwardingServerCallListener<>(
+                next.startCall(call, headers)) {
+            private boolean refused;
+
+            @Override
+            public void onMessage(A message) {
+                if (refused) {
+                    return;
+                }
+                if (isForSelf(message)) {
+                    super.onMessage(message);
+                } else {
+                    refused = true;
+                    call.close(
+                            Status.UNAVAILABLE.withDescription(
+                                    "This address is now that of member " + self),
+                            new Metadata());
+                }
+            }
+
+            @Override
+            public void onHalfClose() {
+                if (!refused) {
+                    super.onHalfClose();
+                }
+            }
+        };
+    }
+
+    private boolean isForSelf(Object message) {
+        return switch (message) {
+            case RaftProtos.AppendEntriesRequestProto m -> names(m.getServerRequest());
+            case RaftProtos.InstallSnapshotRequestProto m -> names(m.getServerRequest());
+            case RaftProtos.RequestVoteRequestProto m -> names(m.getServerRequest());
+            case RaftProtos.StartLeaderElectionRequestProto m -> names(m.getServerRequest());
+            default -> true; // a client asks whoever leads
+        };
+    }
+
+    private boolean names(RaftProtos.RaftRpcRequestProto request) {
+        return request.getReplyId().equals(self.toByteString());
+    }
+}

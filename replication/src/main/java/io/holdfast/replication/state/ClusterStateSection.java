@@ -1,0 +1,50 @@
+package io.holdfast.replication.state;
+
+import io.holdfast.replication.proto.cluster.v1.State;
+import io.holdfast.replication.state.CommandReply.Code;
+import io.holdfast.replication.state.CommandReply.Refused;
+
+/**
+ * One section of a {@link ClusterState}: its fields, their commands and their serialization. Field values are immutable; fields are
+ * reassigned only in a private copy while the next state is built. Add a new field to {@link #write} and {@link #read} as well.
+ */
+abstract class ClusterStateSection implements Cloneable {
+    /** All parts of the same state. */
+    StateSections all;
+
+    ClusterStateSection(StateSections all) {
+        this.all = all;
+    }
+
+    /** A copy of a part, for another state. */
+    @SuppressWarnings("unchecked") // a clone is of the same class
+    static <S extends ClusterStateSection> S copy(S part, StateSections into) {
+        try {
+            S copy = (S) part.clone();
+            copy.all = into;
+            return copy;
+        } catch (CloneNotSupportedException e) {
+            throw new IllegalStateException("every section can be cloned", e);
+        }
+    }
+
+    /** Puts its fields into a message. */
+    abstract void write(State.Builder b);
+
+    /** Reads what {@link #write} has put there. */
+    abstract void read(State p);
+
+    final Refused refused(Code code, String message, String next) {
+        return new Refused(code, message, next, all.site.epoch);
+    }
+
+    /** A note of what may happen without anybody's request, and so enters the {@link AuditChain} from here. */
+    final void event(String action, long now, String who, String what, String subject) {
+        all.journal.event(action, new AuditRecord(now, all.site.epoch, who, what, subject));
+    }
+
+    /** A note for the nodes' logs. The request behind it is in the audit log. */
+    final void note(long now, String who, String what, String subject) {
+        all.journal.add(new AuditRecord(now, all.site.epoch, who, what, subject));
+    }
+}
